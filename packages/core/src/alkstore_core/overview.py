@@ -10,10 +10,11 @@ from attrs import evolve, field, frozen
 from alkstore_core._state.consumer_details import ConsumerDetails, read_details
 from alkstore_core._state.messages import Activity
 from alkstore_core._state.pauses import read_paused
+from alkstore_core._state.queue_counts import QueueCounts, read_counts
 from alkstore_core._state.selection import pauses_of, total
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
-from alkstore_core.support.names import outbox_behind
+from alkstore_core.support.names import backing_queue, outbox_behind
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
@@ -35,6 +36,10 @@ class QueueOverview:
     """The names of the paused queues and tasks that stop any of its jobs, including its own."""
     parts: tuple[QueueOverview, ...] = ()
     """The counts of each stored `TASK@QUEUE` that makes up this task or named queue, if any."""
+    retrying: int = field(default=0, eq=False)
+    """How many of `stats.delayed` wait for another attempt after a failure of the job or a step."""
+    is_retrying_partial: bool = field(default=False, eq=False)
+    """Whether `retrying` may be too low, because there are too many delayed jobs to read all."""
 
 
 @frozen(kw_only=True)
@@ -90,14 +95,6 @@ async def overview(store: Store, *, idle_tasks: bool = False) -> Overview:
     """
     paused = await read_paused(OptionalRecords(store))
     queues, named_queues = await _queues(store, paused, idle_tasks=idle_tasks)
-    for name in sorted({*await store.outboxes(), *filter(None, map(outbox_behind, paused))}):
-        source = store.outbox(name).backing
-        stats, pauses = await source.stats(), (name,) if source.name in paused else ()
-        queues.append(
-            QueueOverview(
-                name=name, kind="outbox", stats=stats, paused=bool(pauses), paused_by=pauses
-            )
-        )
     locks = await store.locks()
     streams = [await _stream(store, name, locks) for name in await store.streams()]
     schedules = await store.schedules()
@@ -114,7 +111,7 @@ async def overview(store: Store, *, idle_tasks: bool = False) -> Overview:
 async def _queues(
     store: Store, paused: Collection[str], *, idle_tasks: bool
 ) -> tuple[list[QueueOverview], list[QueueOverview]]:
-    """Return two lists of overviews: one of tasks and plain queues, and one of named queues."""
+    """Return two lists of overviews: of tasks, plain queues and outboxes, and of named queues."""
     names, activity = await TaskNames.read(store), await Activity.read(store, brief=True)
     listed = names.stored | {name for name in paused if outbox_behind(name) is None}
     listed |= activity.queues
@@ -129,12 +126,11 @@ async def _queues(
     }
     # `listed` includes every paused name, even that of a named queue. Skip a named queue unless a
     # stored queue has the same name, or it would also be shown as an empty plain queue.
-    for name in sorted(listed - (by_queue.keys() - names.stored) | idle):
-        pauses = pauses_of(name, pairs.get(name, ()), paused)
-        stats = total(()) if name in idle else await activity.stats(store.queue(name))
-        part = QueueOverview(
-            name=name, kind="queue", stats=stats, paused=bool(pauses), paused_by=pauses
-        )
+    shown = listed - (by_queue.keys() - names.stored) | idle
+    outboxes = sorted({*await store.outboxes(), *filter(None, map(outbox_behind, paused))})
+    counts = await read_counts(names, activity, {*shown, *map(backing_queue, outboxes)})
+    for name in sorted(shown):
+        part = _part(name, "queue", counts[name], pauses_of(name, pairs.get(name, ()), paused))
         task, named = pairs.get(name, (name, None))
         by_task[task].append(part)
         if named is not None and (name != task or name in names.stored):
@@ -143,12 +139,23 @@ async def _queues(
     for name, parts in sorted(by_task.items()):
         used = [part for part in parts if part.name != name or name in names.stored]
         queues.append(parts[0] if parts[-1].name == name else _summed(name, used, paused))
+    for name in outboxes:
+        pauses = (name,) if backing_queue(name) in paused else ()
+        queues.append(_part(name, "outbox", counts[backing_queue(name)], pauses))
     # Show a named queue as paused only if its own name is paused. Even if all of its current tasks
     # are paused, other tasks can still run in it.
     return queues, [
         evolve(_summed(name, parts, paused), paused=name in paused)
         for name, parts in by_queue.items()
     ]
+
+
+def _part(
+    name: str, kind: Literal["queue", "outbox"], counts: QueueCounts, pauses: tuple[str, ...]
+) -> QueueOverview:
+    return QueueOverview(
+        name=name, kind=kind, paused=bool(pauses), paused_by=pauses, **counts._asdict()
+    )
 
 
 def _summed(name: str, parts: Sequence[QueueOverview], paused: Collection[str]) -> QueueOverview:
@@ -160,6 +167,8 @@ def _summed(name: str, parts: Sequence[QueueOverview], paused: Collection[str]) 
         paused=bool(own) or (bool(parts) and all(part.paused for part in parts)),
         paused_by=tuple(sorted(own.union(*(part.paused_by for part in parts)))),
         parts=tuple(parts),
+        retrying=sum(part.retrying for part in parts),
+        is_retrying_partial=any(part.is_retrying_partial for part in parts),
     )
 
 

@@ -24,6 +24,7 @@ NOUNS = (
     "inspection",
     "job_control",
     "locks",
+    "monitoring",
     "record_previews",
     "record_pruning",
     "records",

@@ -136,7 +136,10 @@ class Activity:
 
     async def stats(self, source: JobSource) -> QueueStats:
         """Like `JobSource.stats`."""
-        stats = await source.stats()
+        return await self.corrected(source, await source.stats())
+
+    async def corrected(self, source: JobSource, stats: QueueStats) -> QueueStats:
+        """Return the statistics of a queue, given those of its rows."""
         if self._records and source.name in self._raised:
             raised = await list_raised(self._records.store, source.name, MOST_COUNTED)
             stats = evolve(stats, dead=stats.dead + len(raised))

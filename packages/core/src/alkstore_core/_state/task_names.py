@@ -2,7 +2,7 @@
 
 Such a queue is called `TASK@QUEUE`, but the name proves nothing, because any queue or task may have
 an `@` in its name. Workers therefore declare their tasks in records under `task/`. An undeclared
-queue is taken to be a task's if its first job has a ref header, as task jobs do.
+queue is taken to be a task's if a sample job has a ref header, as task jobs do.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import json
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
-from attrs import frozen
+from attrs import field, frozen
 
 from alkstore_core._store.records import (
     PAGE,
@@ -75,6 +75,7 @@ class TaskNames:
 
     A queue that the App no longer lists is included only while it has jobs.
     """
+    _has_ref: dict[str, bool] = field(factory=dict, init=False, eq=False, repr=False)
 
     @classmethod
     async def read(cls, store: Store) -> TaskNames:
@@ -100,13 +101,15 @@ class TaskNames:
         If a task defaults to a named queue, the queue with the task's bare name maps to that named
         queue too, because workers treat its jobs that way.
         """
-        found = {}
-        for queue in queues:
-            stored_as = self.defaults.get(queue, queue)
-            task, named = split_task_queue(stored_as)
-            if named and (stored_as in self.declared or await self.has_task_job(queue)):
-                found[queue] = (task, named)
-        return found
+        stored_as = {queue: self.defaults.get(queue, queue) for queue in queues}
+        found = {queue: split_task_queue(name) for queue, name in stored_as.items()}
+        unproven = {
+            q for q, (_, named) in found.items() if named and stored_as[q] not in self.declared
+        }
+        unproven -= await self.with_task_jobs(unproven)
+        return {
+            q: (task, named) for q, (task, named) in found.items() if named and q not in unproven
+        }
 
     async def live_tasks(self) -> Counter[str]:
         """Count the live worker processes that serve each task.
@@ -135,11 +138,17 @@ class TaskNames:
         return sorted({*self.stored.difference(pairs), *parts, *self.defaults, *self.named_queues})
 
     async def has_task_job(self, queue: str) -> bool:
-        """Return whether a queue's first job has a ref header, which marks it as a task's job.
+        """Return whether `with_task_jobs` includes a queue."""
+        return bool(await self.with_task_jobs((queue,)))
 
-        Always false for a queue that has the name of a declared task.
+    async def with_task_jobs(self, queues: Iterable[str]) -> set[str]:
+        """Return the queues in which a sample job has a ref header, which marks a task's job.
+
+        A queue with the name of a declared task is never included. Each queue is read only once.
         """
-        if queue in self.defaults or queue not in self.stored:
-            return False
-        source = self.store.queue(queue)
-        return any(map(ref_of, await source.jobs(limit=1) or await source.dead_jobs(1)))
+        wanted = self.stored.intersection(queues).difference(self.defaults)
+        if unread := sorted(wanted.difference(self._has_ref)):
+            jobs = await Records(self.store).reader().locate_samples(unread)
+            found = {job.queue for job in jobs if ref_of(job)}
+            self._has_ref.update({queue: queue in found for queue in unread})
+        return {queue for queue in wanted if self._has_ref[queue]}

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._state.exclusion import run_all
+from alkstore_core._state.queue_counts import fair_share
 from alkstore_core._state.raised import list_raised, raised_pages, raised_queues
 from alkstore_core._store.records import Records
 from alkstore_core.integers import I64_MAX
@@ -18,11 +17,11 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
 
 SAMPLE: Final = 100
-ALL_READ: Final = 200
-"""Reading this many dead jobs costs less than finding a sample of them."""
-MOST_SEARCHED: Final = 10_000
-"""The most dead jobs to search by their time of death, which has no index."""
-_READERS: Final = 4
+MOST_SEARCHED: Final = 50_000
+"""How many dead jobs of all queues are searched by their time of death, which has no index.
+
+A long workflow or a delayed job can die long after those with higher ids.
+"""
 _LINE: Final = 200
 _NUMBER_OR_ID: Final = re.compile(r"\b[\w-]*\d[\w-]*")
 
@@ -37,34 +36,14 @@ class Death(NamedTuple):
 
 async def latest_deaths(store: Store, counts: Mapping[str, int]) -> dict[str, list[Death]]:
     """Sample stored queues. `counts` has their numbers of dead jobs and kept failures."""
-    with_kept = await raised_queues(store) if counts else set()
-    readers = asyncio.Semaphore(_READERS)
-
-    async def sample(queue: str) -> list[Death]:
-        async with readers:
-            found = await _dead_jobs(store, queue, counts[queue])
-            if queue in with_kept:
-                found += await _kept_failures(store, queue, counts[queue])
-        return [Death(at, id_, _line(error)) for at, id_, error in sorted(found)[-SAMPLE:]]
-
-    return dict(zip(counts, await run_all(map(sample, counts)), strict=True)) if counts else {}
-
-
-async def _dead_jobs(store: Store, queue: str, count: int) -> list[Death]:
-    reader = Records(store).reader
-
-    async def read(since: int, limit: int, after: int) -> list[Death]:
-        jobs = await reader().list_deaths(queue, since, limit, after)
-        return [Death(job.died_at or 0, job.id, job.last_error or "") for job in jobs]
-
-    if count <= ALL_READ:
-        return await read(0, ALL_READ, 0)
-    after = await _near_end(lambda n: reader().dead_errors(queue, SAMPLE, n), count)
-    found = await read(0, SAMPLE, after)
-    if found and count <= MOST_SEARCHED:
-        # A long workflow or a delayed job can die long after those with higher ids.
-        found += await read(max(found).at + 1, SAMPLE, 0)
-    return found
+    if not counts:
+        return {}
+    span = max(fair_share(counts.values(), MOST_SEARCHED), SAMPLE)
+    found = await Records(store).reader().list_last_deaths([*counts], SAMPLE, span)
+    for queue in (await raised_queues(store)).intersection(counts):
+        kept = await _kept_failures(store, queue, counts[queue])
+        found[queue] = sorted([*found[queue], *kept])[-SAMPLE:]
+    return {q: [Death(at, id_, _line(error)) for at, id_, error in found[q]] for q in counts}
 
 
 async def _kept_failures(store: Store, queue: str, count: int) -> list[Death]:

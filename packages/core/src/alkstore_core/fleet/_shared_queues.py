@@ -60,6 +60,7 @@ class TaskCounts:
 
     standings: dict[str, Counter[str]] = Factory(lambda: defaultdict(Counter))
     oldest_ready_age_s: dict[str, int] = Factory(dict)
+    retrying: Counter[str] = Factory(Counter)
     is_partial: bool = False
     """Whether the queue has more jobs than were counted."""
 
@@ -70,7 +71,7 @@ class TaskCounts:
         for state in (None, "dead"):
             async for job in (jobs := _Pass(activity, store.queue(queue), state)):
                 if found := task_and_retries(job.payload):
-                    counts._add(found[0], job, now)
+                    counts._add(*found, job, now)
             counts.is_partial |= jobs.is_cut
         async for rows in raised_pages(store, queue):
             if failures >= MOST_COUNTED:
@@ -87,9 +88,11 @@ class TaskCounts:
         counts = {name: self.standings[task][name] for name in names}
         return QueueStats(**counts, oldest_ready_age_s=self.oldest_ready_age_s.get(task))
 
-    def _add(self, task: str, job: Job, now: int) -> None:
+    def _add(self, task: str, retries: int, job: Job, now: int) -> None:
         self.standings[task][standing := job.standing(now)] += 1
-        if standing == "ready":
+        if standing == "delayed" and (retries or (job.attempts and job.last_error)):
+            self.retrying[task] += 1
+        elif standing == "ready":
             age = now - max(job.run_at, job.created_at)
             self.oldest_ready_age_s[task] = max(age, self.oldest_ready_age_s.get(task, 0))
 

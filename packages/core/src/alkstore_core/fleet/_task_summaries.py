@@ -6,10 +6,11 @@ from collections import Counter, defaultdict
 from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
-from attrs import frozen
+from attrs import field, frozen
 
 from alkstore_core._state.messages import Activity
 from alkstore_core._state.pauses import read_paused
+from alkstore_core._state.queue_counts import read_counts
 from alkstore_core._state.selection import pauses_of, total
 from alkstore_core._state.serving import read_servers
 from alkstore_core._state.statistics.history import Totals, read_outcomes
@@ -75,6 +76,10 @@ class TaskSummary:
     """`"celery"` for a Celery task, which can have the same name as a native task."""
     is_partial: bool = False
     """Whether `stats` may be too low, because a Celery queue has too many jobs to read them all."""
+    retrying: int = field(default=0, eq=False)
+    """How many of `stats.delayed` wait for another attempt after a failure of the job or a step."""
+    is_retrying_partial: bool = field(default=False, eq=False)
+    """Whether `retrying` may be too low, because there are too many delayed jobs to read all."""
 
     @property
     def backlog(self) -> int:
@@ -98,9 +103,11 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
     defaults = {task: task for task in live} | names.defaults
     pairs = await names.pairs(names.declared.union(defaults, names.stored))
     # A task that no worker has declared is known only by its jobs.
-    for queue in sorted(names.stored.difference(defaults)):
-        if queue in pairs or await names.has_task_job(queue):
-            defaults.setdefault(pairs.get(queue, (queue,))[0], queue)
+    unknown = names.stored.difference(defaults)
+    for queue in sorted(
+        unknown.intersection(pairs) | await names.with_task_jobs(unknown - {*pairs})
+    ):
+        defaults.setdefault(pairs.get(queue, (queue,))[0], queue)
     queues = sorted({*defaults, *pairs})
     now = await store.now()
     start = now - now % MINUTE + MINUTE - period
@@ -113,13 +120,14 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
     for queue in queues:
         by_task[queue if queue in defaults else pairs[queue][0]].append(queue)
     summaries = []
+    counted = await read_counts(names, Activity(), names.stored.intersection(queues))
     for task, default in sorted(defaults.items()):
         totals, times = _summed(attempts[queue] for queue in by_task[task] if queue in attempts)
         stored = names.stored.intersection(by_task[task])
         if not (live[task] or stored or totals.succeeded or totals.failed):
             continue
         pauses = {p for q in (default, *stored) for p in pauses_of(q, pairs.get(q, ()), paused)}
-        stats = {queue: await store.queue(queue).stats() for queue in stored}
+        stats = {queue: counted[queue].stats for queue in stored}
         used = [q for q, s in stats.items() if s.ready or s.delayed or s.processing or s.lapsed]
         takers = {s.process for q in (default, *used) for s in takers_of(q, servers, names)}
         summaries.append(
@@ -133,6 +141,8 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
                 failed=totals.failed,
                 run_mean_s=times.mean(),
                 run_p95_s=times.percentile(95),
+                retrying=sum(counted[queue].retrying for queue in stored),
+                is_retrying_partial=any(counted[queue].is_retrying_partial for queue in stored),
             )
         )
     activity, counts = await Activity.read(store), {}
@@ -160,6 +170,7 @@ def _shared_tasks(
     for queue, counted in counts.items():
         for task, standings in counted.standings.items():
             uses[task][queue] += standings.total()
+    is_partial = any(each.is_partial for each in counts.values())
     for task, queues in uses.items():
         totals, times = _summed(measured[task])
         yield TaskSummary(
@@ -173,7 +184,9 @@ def _shared_tasks(
             run_mean_s=times.mean(),
             run_p95_s=times.percentile(95),
             framework="celery",
-            is_partial=any(each.is_partial for each in counts.values()),
+            is_partial=is_partial,
+            retrying=sum(each.retrying[task] for each in counts.values()),
+            is_retrying_partial=is_partial,
         )
 
 

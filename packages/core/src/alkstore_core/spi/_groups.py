@@ -41,5 +41,8 @@ OPTIONAL_GROUPS: Final[Mapping[str, tuple[str, ...]]] = {
         *("locate_delayed", "search_jobs", "search_retries", "dead_errors", "sample_payloads"),
         "list_claims",
     ),
+    "many queues": (
+        *("stats_many", "count_retries", "locate_claimed", "locate_samples", "list_last_deaths"),
+    ),
 }
 """Implement each group whole, except for batches. A missing method keeps its default."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from alkstore_core.spi._claims import ClaimSession
 from alkstore_core.spi._locks import LockSession
+from alkstore_core.spi._monitoring import MonitoringSession
 from alkstore_core.spi._schedules import ScheduleSession
 from alkstore_core.spi._search import SearchSession
 from alkstore_core.spi._shortcuts import ShortcutSession
@@ -30,7 +30,7 @@ class Record(NamedTuple):
 
 
 class Session(
-    ClaimSession,
+    MonitoringSession,
     UpkeepSession,
     StreamSession,
     LockSession,

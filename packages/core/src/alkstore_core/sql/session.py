@@ -18,6 +18,7 @@ from alkstore_core.sql.ops import (
     inspection,
     job_control,
     locks,
+    monitoring,
     queues,
     record_previews,
     record_pruning,
@@ -265,6 +266,26 @@ class SqlSession(SqlFinishedSession, Session, PurgesInBulk):
 
     async def count_ready(self) -> dict[str, int]:
         return await self._reads.run(Mode.READ, upkeep.count_ready)
+
+    async def stats_many(self, queues: Sequence[str]) -> dict[str, QueueStats]:
+        return await self._reads.run(Mode.READ, monitoring.stats_many, queues)
+
+    async def count_retries(
+        self, queues: Sequence[str], after: int, until: int, limit: int, counter: str | None
+    ) -> dict[str, tuple[int, bool]]:
+        arguments = (queues, after, until, limit, counter, self._is_upgraded)
+        return await self._reads.run(Mode.READ, monitoring.count_retries, *arguments)
+
+    async def locate_claimed(self, queues: Sequence[str]) -> list[Job]:
+        return await self._reads.run(Mode.READ, monitoring.locate_claimed, queues)
+
+    async def locate_samples(self, queues: Sequence[str]) -> list[Job]:
+        return await self._reads.run(Mode.READ, monitoring.locate_samples, queues)
+
+    async def list_last_deaths(
+        self, queues: Sequence[str], limit: int, span: int
+    ) -> dict[str, list[tuple[int, int, str]]]:
+        return await self._reads.run(Mode.READ, monitoring.list_last_deaths, queues, limit, span)
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
         return await self._driver.run(Mode.WRITE, queues.ack, queue, claims)

@@ -10,7 +10,7 @@ from alkstore_core import App, EnqueueOpts, open_store
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
-from alkstore_core.fleet._latest_deaths import ALL_READ, SAMPLE, _near_end
+from alkstore_core.fleet._latest_deaths import SAMPLE, _near_end
 from alkstore_core.overview import overview
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import Fail, current_job
@@ -45,7 +45,7 @@ async def test_a_large_failure_leads_until_it_is_old(sqlite_store, clock, hours,
 
 async def test_the_time_and_error_come_from_the_newest_dead_jobs(store, clock):
     """A queue has more dead jobs than are read. Errors that differ in a number count as one."""
-    await fail(store.queue("q"), ["old"] * ALL_READ)
+    await fail(store.queue("q"), ["old"] * 2 * SAMPLE)
     await clock.advance(600)
     ids = await fail(store.queue("q"), [*(f"no order {n}\nmore" for n in range(60)), "x", "x"])
     (found,) = await problems(store)
@@ -111,13 +111,13 @@ async def test_status_as_json_only_counts_dead_jobs(path, monkeypatch):
 
     async with open_store(url := f"sqlite:///{path}") as store:
         await fail(store.queue("q"), ["boom"] * 2)
-    monkeypatch.setattr(SqlSession, "list_deaths", list_deaths)
+    monkeypatch.setattr(SqlSession, "list_last_deaths", list_deaths)
     line = ["status", "--json", "--url", url]
     result = await asyncio.to_thread(CliRunner().invoke, root, line, catch_exceptions=False)
     assert [each["dead"] for each in json.loads(result.stdout)["queues"]] == [2]
 
 
-@pytest.mark.parametrize("others", [SAMPLE + 1, ALL_READ + 1])
+@pytest.mark.parametrize("others", [SAMPLE + 1, 2 * SAMPLE + 1])
 async def test_an_old_job_that_dies_late_gives_the_time(sqlite_store, clock, others):
     """A delayed job dies days after many that were enqueued later."""
     queue = sqlite_store.queue("payouts")

@@ -17,7 +17,7 @@ from .loop import PROCESS, outside
 
 _READS = re.compile(
     r"(get|scan|list|find|locate|has|search|read|next|stats|names|dump|holds|ended|claimed"
-    r"|bounds|count_events|first_offset|last_issued)"
+    r"|bounds|count_events|count_retries|first_offset|last_issued)"
 )
 
 OUTAGES = {"refused": "call", "lost": "call", "read_only": "write", "full": "outcome"}

@@ -5,12 +5,13 @@ The job waits for the reason `held`, without a time limit. Its `last_error` star
 
 from __future__ import annotations
 
+from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.waits import locate_waits, read_waits
-from alkstore_core._store.records import PAGE, ref_of
+from alkstore_core._store.records import ref_of
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.stored_names import CHANGES_PART, HELD_PREFIX
 
@@ -69,20 +70,18 @@ async def held_among(records: Records, jobs: Iterable[Job], now: int) -> set[str
 async def list_held(records: Records, queues: Iterable[str]) -> dict[str, list[Job]]:
     """Return up to `COUNTED` held jobs, without payloads, for each stored queue that has any."""
     prefixes = {queue: _prefix(queue) for queue in queues}
-    firsts = await records.reader().scan_prefixes([*prefixes.values()], 1) if prefixes else []
-    found = {}
-    for (queue, prefix), first in zip(prefixes.items(), firsts, strict=True):
-        jobs: list[Job] = []
-        after = ""
-        while first and len(jobs) < COUNTED:
-            if not (page := await records.reader().scan_records(prefix, after, PAGE)):
-                break
-            held = await _verified(records, [each.owner or "" for each in page], page[0].read_at)
-            jobs += [job for job in held if job.queue == queue]
-            after = page[-1].key
-        if jobs:
-            found[queue] = sorted(jobs, key=lambda job: job.id)[:COUNTED]
-    return found
+    firsts = await records.reader().scan_prefixes([*prefixes.values()], COUNTED) if prefixes else []
+    pages, found = dict(zip(prefixes, firsts, strict=True)), defaultdict(list)
+    while listed := [each for page in pages.values() for each in page]:
+        for job in await _verified(records, [e.owner or "" for e in listed], listed[0].read_at):
+            found[job.queue].append(job)
+        # Read on only where the listings of jobs that are no longer held may hide others.
+        pages = {
+            queue: await records.reader().scan_records(prefixes[queue], page[-1].key, COUNTED)
+            for queue, page in pages.items()
+            if len(page) == COUNTED > len(found[queue])
+        }
+    return {q: sorted(found[q], key=lambda job: job.id)[:COUNTED] for q in prefixes if found[q]}
 
 
 async def _verified(records: Records, refs: Iterable[str], now: int) -> list[Job]:

@@ -113,7 +113,9 @@ purged_ids: Select[int] = up_to(
 PURGE_DEAD = delete(dead_jobs).where(dead_jobs.c.id.in_(purged_ids))
 
 
-def in_id_order(dead: Select[Any], queue: ColumnElement[str]) -> Select[Any]:
+def in_id_order(
+    dead: Select[Any], queue: ColumnElement[str], *, descending: bool = False
+) -> Select[Any]:
     """Limit a query to one queue's dead jobs, in the order of their ids.
 
     With `=`, Postgres would drop the queue from the order, and might walk the primary key through
@@ -121,7 +123,8 @@ def in_id_order(dead: Select[Any], queue: ColumnElement[str]) -> Select[Any]:
     """
     name = dead_jobs.c.queue
     of_queue = by_dialect(name == any_(array([queue])), sqlite=func.unlikely(name == queue))
-    return dead.where(of_queue).order_by(by_dialect(name, sqlite=dead_jobs.c.id), dead_jobs.c.id)
+    order = (by_dialect(name, sqlite=dead_jobs.c.id), dead_jobs.c.id)
+    return dead.where(of_queue).order_by(*(each.desc() if descending else each for each in order))
 
 
 def _page(dead: Select[Any]) -> Select[Any]:

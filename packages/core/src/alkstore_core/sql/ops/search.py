@@ -27,9 +27,9 @@ from alkstore_core.integers import I64_MAX
 from alkstore_core.spi._search import DelayedOnly, Needles, Position
 from alkstore_core.sql.dialect import NOW, Elements, by_dialect, hashed, in_rows, unindexed
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, expired, up_to
-from alkstore_core.sql.ops import finished
+from alkstore_core.sql.ops import finished, monitoring
 from alkstore_core.sql.ops.dead_letters import in_id_order
-from alkstore_core.sql.ops.inspection import distinct, selective
+from alkstore_core.sql.ops.inspection import distinct
 from alkstore_core.sql.rows import job_from_row
 from alkstore_core.sql.tables import (
     DELAYED,
@@ -115,9 +115,7 @@ _since, _before_id = argument("since"), argument("before_id")
 
 
 def _ids(table: Table, *conditions: ColumnElement[bool]) -> Select[int]:
-    low, high = (select(end(_each.text)).scalar_subquery() for end in (func.min, func.max))
-    of_queues = selective(in_rows(table.c.queue, _queues), table.c.queue.between(low, high))
-    return select(table.c.id).where(of_queues, *conditions).correlate(None)
+    return select(table.c.id).where(monitoring.of_queues(table), *conditions).correlate(None)
 
 
 _live_ids = (

@@ -1,0 +1,72 @@
+"""Count the jobs of many stored queues, in a number of statements that does not depend on them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._state.flows import layout
+from alkstore_core._state.frameworks import envelope
+from alkstore_core._store.records import Records
+from alkstore_core.support.names import outbox_behind
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterable
+
+    from alkstore_core._state.messages import Activity
+    from alkstore_core._state.task_names import TaskNames
+    from alkstore_core.values import QueueStats
+
+MOST_EXAMINED: Final = 100_000
+"""How many delayed jobs are read to count the retries. No index tells them from other delays."""
+LEAST_EXAMINED: Final = 1000
+"""How many are read in each queue, however many queues there are."""
+
+
+class QueueCounts(NamedTuple):
+    """A stored queue's statistics, and how many of its delayed jobs wait for a retry."""
+
+    stats: QueueStats
+    retrying: int
+    is_retrying_partial: bool
+
+
+async def read_counts(
+    names: TaskNames, activity: Activity, queues: Collection[str]
+) -> dict[str, QueueCounts]:
+    """Count the jobs of stored queues, with the corrections of `activity`."""
+    store, reader = names.store, Records(names.store).reader
+    stats = await reader().stats_many(sorted(queues)) if queues else {}
+    plain = {queue for queue in queues if outbox_behind(queue) is None}
+    plain -= {*names.defaults, *names.declared} - activity.queues
+    delayed = {queue: each.delayed for queue, each in stats.items() if each.delayed}
+    shared, retries = plain.intersection(delayed), dict[str, tuple[int, bool]]()
+    if activity.now is not None:
+        plain -= await names.with_task_jobs(plain - activity.queues)
+        shared &= plain
+    elif shared:
+        samples = await reader().sample_payloads(sorted(shared))
+        shared = {queue for queue, payload in samples.items() if envelope(payload)}
+    if delayed:
+        now = await store.now()
+        # One more than the share, so that a queue with exactly that many is counted completely.
+        limit = max(fair_share(delayed.values(), MOST_EXAMINED), LEAST_EXAMINED) + 1
+        bounds = (now, now + layout.FOREVER_S // 2, limit)  # A later time is a placeholder.
+        # Celery's retry is a new message, so only its payload shows what it is.
+        for some, counter in ((delayed.keys() - shared, None), (shared, "retries")):
+            retries |= await reader().count_retries(sorted(some), *bounds, counter) if some else {}
+    found = {}
+    for queue, each in stats.items():
+        count, is_partial = retries.get(queue, (0, False))
+        actual = await activity.corrected(store.queue(queue), each) if queue in plain else each
+        found[queue] = QueueCounts(
+            actual, min(count, each.delayed), is_partial and count < each.delayed
+        )
+    return found
+
+
+def fair_share(sizes: Iterable[int], budget: int) -> int:
+    """Return the most rows to read from each queue, so that all together fit in the budget."""
+    left = sorted(sizes, reverse=True)
+    while len(left) > 1 and left[-1] * len(left) <= budget:
+        budget -= left.pop()
+    return budget // max(len(left), 1)
