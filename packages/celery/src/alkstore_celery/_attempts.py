@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import evolve
 from billiard.einfo import ExceptionWithTraceback  # type: ignore[import-untyped]
-from celery.exceptions import Ignore, TimeLimitExceeded
+from celery.exceptions import Ignore, Retry, TimeLimitExceeded
 from celery.utils.serialization import get_pickled_exception
 
 from alkstore_celery._calls import call_of, ref_of_task
@@ -143,7 +143,8 @@ class Attempt:
             if "task-succeeded" in events:  # Its process was lost after it had stored a result.
                 self._end("succeeded", request.id)
             elif events & {"task-retried", "task-rejected"}:
-                self._end("failed", None)
+                cause = error.exc if isinstance(error, Retry) else error
+                self._end("failed", None, cause and get_pickled_exception(cause))
             elif not isinstance(error, Ignore):
                 self._fail(request, get_pickled_exception(error), trace)
             elif self._has_started:  # Otherwise it was revoked, or another worker has taken it.

@@ -6,16 +6,16 @@ import asyncio
 import enum
 import threading
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from attrs import frozen
 
-from alkstore_core._attempts.exceptions import Fail, Snooze
+from alkstore_core._attempts.exceptions import Fail, Retry, Snooze
 from alkstore_core.errors import CodecError
 from alkstore_core.support.released_names import released_in
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
 
 
 class Outcome(enum.StrEnum):
@@ -59,6 +59,23 @@ LOST: Final = Ending(outcome=Outcome.LOST)
 SETTLED: Final = Ending(outcome=Outcome.SETTLED)
 
 
+class Setback(NamedTuple):
+    """A failure or snooze of a job or a step, or the success of a step that had failed."""
+
+    kind: Literal["failed", "snoozed", "recovered"]
+    text: str = ""
+    """The error, or what has snoozed."""
+    is_requested: bool = False
+    """Whether the function asked for a retry without having caught an error."""
+    delay: int = 0
+
+
+def failure_of(error: BaseException | None, text: str) -> Setback:
+    """Describe a failed attempt. A bare `Retry` may only poll for something."""
+    is_bare = error is not None and error.__cause__ is None and error.__context__ is None
+    return Setback("failed", text, is_bare and issubclass(type(error), Retry))
+
+
 class Attempt(NamedTuple):
     """The handler call that a worker or consumer is currently running."""
 
@@ -70,6 +87,9 @@ class Attempt(NamedTuple):
 
     ending: Callable[[BaseException | None], Ending]
     """Takes the handler's error, or `None` if it returned, and gives the call's outcome."""
+
+    steps: Sequence[Setback] = ()
+    """The setbacks of the workflow's steps during the call."""
 
 
 attempt_under_way: Final[ContextVar[Attempt | None]] = ContextVar("alkstore_attempt", default=None)

@@ -19,6 +19,7 @@ from alkstore_core.support.stored_names import (
     RUN_HEADER,
     RUN_PREFIX,
     SCHEDULED_HEADER,
+    SKIPPED_PREFIX,
 )
 
 if TYPE_CHECKING:
@@ -109,18 +110,24 @@ async def save_runs(session: Session, runs: Mapping[str, dict[str, Any]]) -> Non
         each.key: each
         for each in await session.get_records([LAST_RUN_PREFIX + key for key in runs])
     }
-    writes, replaced = [], []
+    writes, replaced, unlisted = [], [], []
     for key, run in runs.items():
         old, ttl = stored.get(LAST_RUN_PREFIX + key), _TTL
         before = json.loads(old.value) if old else {}
         if "job" in run:
             writes.append(RecordWrite(job_keys(run["job"])[0], "null", _VERSION, _JOB_TTL))
             replaced += [before["job"]] if "job" in before else []
+            if "skipped_at" in before and "skipped_at" not in run:
+                unlisted.append((SKIPPED_PREFIX + key, _VERSION))
             before = {}
         elif old and "job" in before:
             ttl = max((old.expires_at or 0) - old.read_at, 1)
+        if "skipped_at" in run:
+            writes.append(RecordWrite(SKIPPED_PREFIX + key, "null", _VERSION, _END_TTL))
         writes.append(RecordWrite(LAST_RUN_PREFIX + key, json.dumps(before | run), new_id(), ttl))
     await session.put_records(writes)
+    if unlisted:
+        await session.discard_records(unlisted)
     while replaced:
         plain = [job_keys(job)[1] for job in replaced if isinstance(job, int)]
         ends = await session.get_records(plain) if plain else []

@@ -58,6 +58,8 @@ class ConsumerDetails:
     """
     worker: str | None
     """The worker that runs the consumer, or else the last that did."""
+    started_at: int | None
+    """When that worker started or resumed it. `None` unless it runs it and has reported so."""
     advanced_at: int | None
     """When it last finished an event. This can be ten seconds out of date."""
     oldest_unread_at: int | None
@@ -96,6 +98,7 @@ async def read_details(
                 lag_is_exact=is_exact,
                 state=_state(report, pause, lock, is_blocked=failure is not None),
                 worker=lock.owner if lock else report.worker if report else None,
+                started_at=report.started_at if report and lock and lock.token == report.token else None,
                 advanced_at=report.advanced_at if report else None,
                 oldest_unread_at=oldest,
                 paused_at=pause.since if pause else None,

@@ -56,6 +56,8 @@ class Report:
     state: Literal["running", "failing", "stopped", "paused"]
     worker: str
     token: int
+    started_at: int | None = None
+    """When it took the lock, or continued after a pause."""
     advanced_at: int | None = None
     failure: ConsumerFailure | None = None
     pause: str | None = None
@@ -105,7 +107,7 @@ def report_in(stored: StoredRecord | None) -> Report | None:
     if failure := value["failure"]:
         known = {name: failure[name] for name in fields_dict(ConsumerFailure)}
         value["failure"] = ConsumerFailure(**known)
-    return Report(**{name: value[name] for name in fields_dict(Report)})
+    return Report(**{name: value.get(name) for name in fields_dict(Report)})
 
 
 def pause_in(stored: StoredRecord | None) -> Pause | None:

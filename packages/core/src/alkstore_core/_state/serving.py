@@ -57,6 +57,8 @@ class Server:
     """Its concurrency, if all its slots are in use."""
     full: dict[str, list[Any]] = Factory(dict)
     """For each stored queue blocked by a limit in this process: `task` or `queue`, and its size."""
+    running: dict[str, int] = Factory(dict)
+    """The number of its running jobs in each stored queue that has any."""
 
     def takes(self, queue: str, default: str) -> bool:
         """Return whether it would claim from a stored queue, whose task normally uses `default`."""
@@ -74,7 +76,12 @@ async def read_servers(records: Records) -> list[Server] | None:
     """Return the loops of all live workers, or `None` if the store keeps no reports."""
     if await records.are_supported():
         return [
-            Server(process=stored.key, seen_at=report.get("seen_at", 0), **_known(loop))
+            Server(
+                process=stored.key,
+                seen_at=report.get("seen_at", 0),
+                running={q: n for q, id_, _, n, _ in report["queues"] if n and id_ == loop["id"]},
+                **_known(loop),
+            )
             async for stored in records.scan(WORKER_PREFIX)
             for report in [json.loads(stored.value)]
             for loop in report.get("loops") or _older_loops(report)

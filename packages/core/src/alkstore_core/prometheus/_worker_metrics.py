@@ -56,8 +56,9 @@ class WorkerMetrics:
 
     `alkstore_jobs_handled_total` and `alkstore_events_handled_total` count calls by outcome.
     `alkstore_job_duration_seconds` and `alkstore_event_duration_seconds` are histograms.
-    `alkstore_jobs_timed_out_total` counts calls that exceeded the worker's `timeout`. Labels name
-    only the queues, streams and consumers that this process handles, and in a shard the `shard`.
+    `alkstore_jobs_timed_out_total` counts calls that exceeded the worker's `timeout`, and
+    `alkstore_steps_failed_total` the failed attempts of steps. Labels name only the queues, streams
+    and consumers that this process handles, and in a shard the `shard`.
 
     List these middlewares first, because they do not measure the ones before them. Share one
     instance among all workers of a process: a second one on the same registry raises `ValueError`.
@@ -81,6 +82,12 @@ class WorkerMetrics:
         self._timed_out = _Counter(
             "alkstore_jobs_timed_out",
             "Job and outbox handler calls that timed out.",
+            job,
+            registry=registry,
+        )
+        self._failed_steps = _Counter(
+            "alkstore_steps_failed",
+            "Failed attempts of the steps and transactions of workflows.",
             job,
             registry=registry,
         )
@@ -133,6 +140,7 @@ class WorkerMetrics:
                 calls.labels(*where, str(outcome))
             if calls is self._jobs:
                 self._timed_out.labels(*where)
+                self._failed_steps.labels(*where)
         began = time.perf_counter()
         try:
             result = await call_next()
@@ -150,3 +158,6 @@ class WorkerMetrics:
         calls.labels(*labels, str(end.outcome)).inc()
         if end.timed_out:
             self._timed_out.labels(*labels).inc()
+        attempt = attempt_under_way.get()
+        if attempt and (failed := sum(each.kind == "failed" for each in attempt.steps)):
+            self._failed_steps.labels(*labels).inc(failed)

@@ -83,15 +83,7 @@ async def read_minutes(
     records: Records, queues: Collection[str] | None, start: int, end: int
 ) -> dict[int, Totals]:
     """Return the totals of each minute from `start` to `end`, summed over `queues` or all."""
-    recent = _merge(await _MINUTES.read(records))
-    hours = range(start - start % HOUR, end + 1, HOUR)
-    series = {name: recent[name] for name in (*(queues or ()), None)}
-    names = {_hour_key(name, hour): name for name in series for hour in hours}
-    keys = list(names)
-    for first in range(0, len(keys), PAGE):
-        for stored in await records.reader().get_records(keys[first : first + PAGE]):
-            for minute, row in json.loads(stored.value).items():
-                series[names[stored.key]][int(minute)] = Totals(*row)
+    series = await read_series(records, (*(queues or ()), None), start, end)
     # `sample_depth` stores nothing for an empty queue. So in every minute that has a sample, start
     # the number of ready jobs (`depth`) at 0 instead of `None`.
     sampled = {m: Totals(depth=0) for m, all_ in series[None].items() if all_.depth is not None}
@@ -100,6 +92,24 @@ async def read_minutes(
         for minute, totals in series[name].items():
             summed[minute].add(totals)
     return {minute: totals for minute, totals in summed.items() if start <= minute <= end}
+
+
+async def read_series(
+    records: Records, queues: Collection[str | None], start: int, end: int
+) -> dict[str | None, dict[int, Totals]]:
+    """Return each queue's totals by minute, for at least the given time. `None` sums all queues."""
+    has_shared = any(is_shared(name) for name in queues if name)
+    shared = await _SHARED_MINUTES.read(records) if has_shared else []
+    recent = _merge(await _MINUTES.read(records) + shared)
+    hours = range(start - start % HOUR, end + 1, HOUR)
+    series = {name: recent[name] for name in queues}
+    names = {_hour_key(name, hour): name for name in series for hour in hours}
+    keys = list(names)
+    for first in range(0, len(keys), PAGE):
+        for stored in await records.reader().get_records(keys[first : first + PAGE]):
+            for minute, row in json.loads(stored.value).items():
+                series[names[stored.key]][int(minute)] = Totals(*row)
+    return series
 
 
 async def read_outcomes(

@@ -22,6 +22,7 @@ from alkstore_core._store.records import ref_of
 from alkstore_core.support.shards import labelled
 
 if TYPE_CHECKING:
+    from alkstore_core._attempts.outcomes import Setback
     import asyncio
     from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 
@@ -282,7 +283,7 @@ class Run:
 
     __slots__ = (
         *("_heard_at", "beat_at", "began_at", "begun", "cause", "context", "ends_at", "finished"),
-        "postponed",
+        *("postponed", "progressed_at", "steps"),
         *(
             "error",
             "excused",
@@ -340,6 +341,9 @@ class Run:
         self.ends_at: float = math.inf
         self.postponed: float = 0
         """The seconds after `began_at` at which the timeout has started again."""
+        self.progressed_at: float = -math.inf
+        """When the job last reported progress or began a checkpoint."""
+        self.steps: list[Setback] = []
         self._heard_at: float = mark
         seconds = job.visibility_timeout_s
         self._keep(mark + seconds, seconds)

@@ -76,7 +76,7 @@ class Attempts:
             self._end(run, Retry("earlier attempts timed out and their threads are still running"))
             return
         if executor.has_middlewares:
-            attempt_under_way.set(Attempt(job.attempts, None, run.ending))
+            attempt_under_way.set(Attempt(job.attempts, None, run.ending, run.steps))
         try:
             await executor.call(run)
         except BaseException as error:  # `sys.exit` in a handler must not end the worker.
@@ -132,10 +132,10 @@ class Attempts:
         # `run.context` and `run.task` refer back to `run`. Break that cycle, or the payload would
         # stay in memory until the next garbage collection.
         run.context = run.task = None
-        if is_plain:
+        if is_plain and not run.steps:
             self._activity.succeeded(run)
         else:
-            self._activity.ended(run, decision)
+            self._activity.ended(run, decision, error)
         if not succeeded or _log.isEnabledFor(logging.DEBUG):
             self._report(run, decision, error)
 

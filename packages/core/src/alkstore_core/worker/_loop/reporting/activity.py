@@ -8,11 +8,13 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
 
-from alkstore_core._attempts.outcomes import Outcome
+from alkstore_core._attempts.exceptions import Held, Parked, Snooze, Unhandled
+from alkstore_core._attempts.outcomes import Outcome, Setback, failure_of
 from alkstore_core._state.statistics.failures import KEEP_S, attempt_record, failure_record
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core.support.names import is_queue_of
+from alkstore_core.worker._loop.reporting.setbacks import Setbacks
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable
@@ -24,6 +26,8 @@ if TYPE_CHECKING:
 
 MAX_FAILURES: Final = 1000
 """The most tracebacks to buffer between writes. This limits memory and I/O if every job fails."""
+PROGRESS_S: Final = 5
+"""The precision of a job's reported time of progress. Each change of that time costs a write."""
 
 
 @define(eq=False)
@@ -42,6 +46,7 @@ class Activity:
     """What a worker of tasks adds to `describe`."""
     totals: dict[str, Totals] = Factory(lambda: defaultdict(Totals))
     run_times: dict[str, RunTimes] = Factory(lambda: defaultdict(RunTimes))
+    setbacks: Setbacks = Factory(lambda self: Setbacks(self.totals), takes_self=True)
     mark: Callable[[], float] = time.monotonic
     """The clock that `Run.began_at` is read from. The reporter sets this to `Store.mark`."""
     versions: Collection[str] = ()
@@ -54,6 +59,14 @@ class Activity:
     def running(self) -> list[Job]:
         """Return the jobs whose handlers have not ended."""
         return [run.job for run in self.runs if not run.finished]
+
+    def progress(self) -> dict[int, int]:
+        """Return, by job id, the seconds from a running job's start to its last progress."""
+        return {
+            run.job.id: int(seconds // PROGRESS_S * PROGRESS_S)
+            for run in self.runs
+            if not run.finished and (seconds := run.progressed_at - run.began_at) >= PROGRESS_S
+        }
 
     def queues(self) -> list[tuple[str, str, int, int, bool]]:
         """Return a `WorkerQueue` row for each queue to show to operators.
@@ -115,7 +128,7 @@ class Activity:
         self.totals[queue].succeeded += 1
         self.run_times[queue].count(self.mark() - run.began_at)
 
-    def ended(self, run: Run, decision: Decision) -> None:
+    def ended(self, run: Run, decision: Decision, error: BaseException | None) -> None:
         """Count a finished attempt. If it failed, keep its traceback for the reporter to write.
 
         Tracebacks of task jobs are not kept here, because they are stored with the job's outcome.
@@ -123,10 +136,17 @@ class Activity:
         job, outcome = run.job, decision.outcome
         if outcome is Outcome.ACKED or outcome is Outcome.SETTLED:
             outcome = run.handle._settled_as  # type: ignore[assignment]  # noqa: SLF001
+        failed_steps = self._count_steps(run, is_final=outcome != Outcome.RELEASED)
         if outcome == "acked":
             self.succeeded(run)
         elif outcome in {Outcome.RETRIED, Outcome.DEAD}:
-            self.totals[job.queue].add(Totals(failed=1, dead=int(outcome == Outcome.DEAD)))
+            # A job that dies of its step's error has not failed a second time.
+            is_counted = bool(failed_steps) and issubclass(type(error), Unhandled)
+            is_dead = outcome == Outcome.DEAD
+            self.totals[job.queue].add(Totals(failed=int(not is_counted), dead=int(is_dead)))
+            if not is_counted:
+                setback = failure_of(error, decision.message)
+                self.setbacks.failed(job.queue, setback, self.mark(), is_final=is_dead)
             self.run_times[job.queue].count(self.mark() - run.began_at)
             failures = self.failures
             has_room = failures is not None and len(failures) < MAX_FAILURES
@@ -141,3 +161,24 @@ class Activity:
                 span = began, round(began + self.mark() - run.began_at, 3)
                 write = attempt_record(job, "failed", span, None, KEEP_S)
                 failures[write.key] = write
+        elif decision.requested and _is_snooze(error):
+            setback = Setback("snoozed", decision.last_error or "", delay=decision.delay)
+            self.setbacks.snoozed(job, setback, self.mark())
+
+    def _count_steps(self, run: Run, *, is_final: bool) -> int:
+        """Count the failed attempts of a run's steps, and return their number."""
+        totals, mark = self.totals[run.job.queue], self.mark()
+        before = totals.failed
+        for each in run.steps:
+            if each.kind == "failed":
+                totals.failed += 1
+                self.setbacks.failed(run.job.queue, each, mark, is_final=is_final)
+            elif each.kind == "snoozed":
+                self.setbacks.snoozed(run.job, each, mark)
+            else:
+                self.setbacks.recovered(run.job.queue, each, mark)
+        return totals.failed - before
+
+
+def _is_snooze(error: BaseException | None) -> bool:
+    return issubclass(type(error), Snooze) and not issubclass(type(error), (Parked, Held))

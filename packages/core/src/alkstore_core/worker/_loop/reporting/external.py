@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 from attrs import evolve
 
 from alkstore_core._attempts.decision import TRACEBACK_CHARS
+from alkstore_core._attempts.outcomes import Setback
 from alkstore_core._job_records.finished import finished_job
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._process.timers import Retrier
@@ -137,6 +138,7 @@ class ExternalWorker:
         The job is kept under `ref`, which has 32 hexadecimal digits. Leave that out if the job
         will run again or becomes a dead job. With `task`, the outcome counts for that task as well
         as for the queue. `run_time` is in seconds, and is by default the time since `started`.
+        A failure without an `error` is a retry that the task has asked for.
         """
         began = self._running.get(id(job), (job, None))[1]
         text = None if error is None else storable_error(error)
@@ -178,7 +180,7 @@ class ExternalWorker:
                 # Never retry this write without those checks: it could replace the real outcome.
                 lost = self._row(_Ended(job, "failed", began, now, ref, LOST, ""), 0)
                 await self._keep([lost])
-                self._activity.count(job.queue, lost.task, "failed", None)
+                self._activity.count(job.queue, lost.task, "failed", None, LOST)
             self._activity.listed[job.id, job.attempts] = job
         self._checked_at = self._store.mark()
 
@@ -227,7 +229,7 @@ class ExternalWorker:
             end = self._ends.popleft()
             if end.began is not None and end.state != "cancelled":
                 seconds = end.at - end.began if end.run_time is None else end.run_time
-                self._activity.count(end.job.queue, end.task, end.state, seconds)
+                self._activity.count(end.job.queue, end.task, end.state, seconds, end.error)
             if end.ref and self.retention:
                 self._dropped += len(self._unsaved) == MAX_UNSAVED
                 self._unsaved.append(end)
@@ -261,7 +263,7 @@ class _Activity(Activity):
         self.listed: dict[tuple[int, int], Job] = {}
         self._status, self.shared_tasks = status, sorted(tasks)
 
-    def count(self, queue: str, task: str | None, state: str, seconds: float | None) -> None:
+    def count(self, queue: str, task: str | None, state: str, seconds: float | None, error: str | None) -> None:
         """Count an attempt that has succeeded or failed, for its queue and for its task."""
         for name in (queue, shared_name(queue, task)) if task else (queue,):
             # Create the histogram even without a run time: readers find a task's queues by it.
@@ -270,6 +272,10 @@ class _Activity(Activity):
             totals.failed += state == "failed"
             if seconds is not None:
                 times.count(seconds)
+        if state == "failed":
+            name = shared_name(queue, task) if task else queue
+            setback = Setback("failed", error or "", is_requested=error is None)
+            self.setbacks.failed(name, setback, self.mark(), is_final=error is not None)
 
     def running(self) -> list[Job]:
         return list(self.listed.values())

@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import RecordWrite
     from alkstore_core.store import Store
     from alkstore_core.worker._loop.reporting.activity import Activity
+    from alkstore_core.worker._loop.reporting.setbacks import Setbacks
 
 REPORT_S: Final = 2.0
 """Seconds between writes of the workers' changed status and statistics."""
@@ -93,6 +94,7 @@ class Reporter:
         self._reported_mark = store.mark()
         self._counted: list[tuple[str, Totals]] = []
         self._timed: list[tuple[str, RunTimes]] = []
+        self._setbacks: set[Setbacks] = set()
         self._minutes: dict[int, tuple[dict[str, Totals], dict[str, RunTimes]]] = {}
         self._unwritten: dict[str, RecordWrite] = {}
         self._maintain_mark = store.mark()
@@ -222,6 +224,9 @@ class Reporter:
         now = await self._now()
         self._started_at = self._started_at or now
         self._add_to_minute(now - now % MINUTE)
+        while self._setbacks:
+            write = self._setbacks.pop().record(self._store.mark(), now)
+            self._unwritten[write.key] = write
         pending = list(self._unwritten.values())
         writes = pending.copy()
         if renew and self.workers:
@@ -259,6 +264,8 @@ class Reporter:
 
     def _collect(self, worker: Activity) -> None:
         if self._supported:
+            if worker.setbacks.collect(self._store.mark()):
+                self._setbacks.add(worker.setbacks)
             self._counted += worker.totals.items()
             self._timed += worker.run_times.items()
             worker.totals.clear()
@@ -285,6 +292,7 @@ class Reporter:
         queues = [row for each in self.workers for row in each.queues()]
         jobs = [job for each in self.workers for job in each.running()]
         jobs.sort(key=lambda job: (job.claimed_at, job.id))
+        progress = {id_: at for each in self.workers for id_, at in each.progress().items()}
         return {
             "host": platform.node(),
             "pid": os.getpid(),
@@ -293,6 +301,7 @@ class Reporter:
             "loops": [each.describe() for each in self.workers],
             "versions": sorted({version for each in self.workers for version in each.versions}),
             "jobs": [(j.queue, j.id, j.attempts, j.claimed_at) for j in jobs[:LISTED_JOBS]],
+            "progress": {j.id: progress[j.id] for j in jobs[:LISTED_JOBS] if j.id in progress},
         }
 
     async def _maintain(self) -> None:

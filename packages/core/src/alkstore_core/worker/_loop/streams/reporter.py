@@ -48,6 +48,7 @@ class Reporter:
         self._pause: Pause | None = None
         self._is_stopped = False
         self._failure: ConsumerFailure | None = None
+        self._started_at: int | None = None
         self._advanced_at: int | None = None
         self._advanced_mark: float | None = None
         self._skew = 0.0
@@ -58,7 +59,7 @@ class Reporter:
         self._failure = last.failure if last else None
         self._advanced_at = last.advanced_at if last else None
         self._advanced_mark, self._skew = None, now - self._store.mark()
-        self._pause, self._is_stopped = None, False
+        self._pause, self._is_stopped, self._started_at = None, False, now
         self._write_in(0)
 
     @property
@@ -126,6 +127,7 @@ class Reporter:
                 state=self._state(),
                 worker=lease.owner,
                 token=lease.token,
+                started_at=self._started_at,
                 advanced_at=self._advanced_at,
                 failure=self._failure,
                 pause=self._pause.id if self._pause else None,

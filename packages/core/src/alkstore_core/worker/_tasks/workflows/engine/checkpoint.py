@@ -182,6 +182,7 @@ class Checkpoint:
         self._check_room(0)  # After branches that have passed the limit, no effect could be saved.
         await self.await_permission()
         self.workflow.has_advanced, self.original = True, None
+        self.workflow.run.progressed_at = self.store.mark()
         if self.strand is None:
             self.workflow.conversation.catch_up()
         await self.store_defaults()

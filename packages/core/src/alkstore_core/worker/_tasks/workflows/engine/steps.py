@@ -13,7 +13,7 @@ from attrs import evolve
 
 from alkstore_core._attempts.decision import Cause, decide
 from alkstore_core._attempts.exceptions import ClaimLost, TaskFailed, error_type
-from alkstore_core._attempts.outcomes import Outcome
+from alkstore_core._attempts.outcomes import Outcome, Setback, failure_of
 from alkstore_core._state.flows.layout import check_size
 from alkstore_core._state.run_now import run_now_key
 from alkstore_core._store.joined import JoinedStore
@@ -92,6 +92,7 @@ async def step(point: Checkpoint, call: functools.partial[Any], options: StepOpt
             if changes.late:
                 write = point.workflow.open_steps.add(write, changes.late)
             await point.save_value(write)
+            _note_success(point)
     return _result(point, call)
 
 
@@ -141,6 +142,12 @@ async def _commit(
                     "its transaction was not committed; pass a factory that commits, such as "
                     "engine.begin, Session.begin or atomic, and call it outside other transactions"
                 )
+            _note_success(point)
+
+
+def _note_success(point: Checkpoint) -> None:
+    if (point.get("tries") or {}).get("count"):
+        point.workflow.run.steps.append(Setback("recovered"))
 
 
 def _is_of_store(factory: object) -> bool:
@@ -320,10 +327,12 @@ async def _failed(point: Checkpoint, error: Exception, options: StepOptions) -> 
     wait: dict[str, Any] = {"due": await point.now() + delay, "run_now": _run_now(point)}
     point.resets, point.due = ("tries",), wait["due"]
     if decision.failure is None:
+        workflow.run.steps.append(Setback("snoozed", f"{point} snoozes", delay=delay))
         kept = {key: before[key] for key in ("count", "error") if key in before}
         point.defer(point.write("tries", **kept, **wait))
         point.park(delay)
     keep_error(point, job, decision.failure, decision.message)
+    workflow.run.steps.append(failure_of(error, f"{point}: {decision.message}"))
     is_final = decision.outcome is Outcome.DEAD
     _log.warning(
         "%s: job %d: %s failed (attempt %d of %d), %s: %s",

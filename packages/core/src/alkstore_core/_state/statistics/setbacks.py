@@ -1,0 +1,127 @@
+"""The record in which a worker says why its attempts fail, and which of its jobs keep snoozing.
+
+The history has only counts. Each worker overwrites its own record, so writers never contend, and
+the record outlives the worker.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter, defaultdict
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from attrs import asdict, evolve, fields_dict, frozen
+
+from alkstore_core._state.statistics.minutes import HOUR
+from alkstore_core._store.records import record
+from alkstore_core.support.stored_names import SETBACKS_PREFIX
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import RecordWrite
+
+T = TypeVar("T")
+
+KEEP_S: Final = 2 * HOUR
+"""How long a failure is remembered. This is twice the longest backoff by default."""
+LATEST_S: Final = 600
+"""The commonest error is that of so many seconds before the last failure."""
+RECOVERED: Final = 5
+"""How many successes in a row show that a run of failures has ended."""
+LATE_S: Final = 60
+"""A job is taken to have stopped snoozing if it has not done so again this long after its time."""
+
+_LINE: Final = 200
+_NUMBER_OR_ID: Final = re.compile(r"\b[\w-]*\d[\w-]*")
+
+
+@frozen(kw_only=True)
+class Failures:
+    """The latest failed attempts of a stored queue, or of a task with a `shared_name`."""
+
+    name: str
+    since: int
+    """The time of the first failure after the last success."""
+    at: int
+    successes: int
+    """The successes after the last failure, up to `RECOVERED`."""
+    is_final: bool
+    """False if the last failure is known to be retried."""
+    is_requested: bool
+    """Whether the function asked for every retry without having caught an error."""
+    error: str
+    error_count: int
+
+
+@frozen(kw_only=True)
+class Snoozes:
+    """A job that a worker has seen snooze several times."""
+
+    queue: str
+    job_id: int
+    ref: str
+    count: int
+    since: int
+    due: int
+    reason: str
+    """The step that snoozes, or why the worker cannot run the job."""
+    jobs: int
+    """How many of the queue's jobs keep snoozing."""
+
+
+def setbacks_record(
+    writer: str, failures: Sequence[Failures], snoozes: Sequence[Snoozes], now: int
+) -> RecordWrite:
+    """Build one worker's record."""
+    value = {"failures": [*map(asdict, failures)], "snoozes": [*map(asdict, snoozes)]}
+    ttl = max([KEEP_S, *(each.due + LATE_S - now for each in snoozes)])
+    return record(SETBACKS_PREFIX + writer, value, ttl)
+
+
+async def read_setbacks(records: Records) -> tuple[dict[str, Failures], list[Snoozes]]:
+    """Return the failures of all workers by name, and the jobs that still snooze, oldest first."""
+    failures, snoozes = defaultdict(list), list[Snoozes]()
+    async for stored in records.scan(SETBACKS_PREFIX):
+        value = json.loads(stored.value)
+        for each in value["failures"]:
+            failures[each["name"]].append(_decoded(Failures, each))
+        listed = (_decoded(Snoozes, each) for each in value["snoozes"])
+        snoozes += (each for each in listed if each.due + LATE_S > stored.read_at)
+    merged = {name: _merged(reports) for name, reports in failures.items()}
+    return merged, sorted(snoozes, key=lambda each: each.since)
+
+
+def first_line(error: str) -> str:
+    """Return the start of an error, for a finding."""
+    return error.lstrip()[:_LINE].partition("\n")[0]
+
+
+def error_pattern(error: str) -> str:
+    """Return what errors have in common if they differ only in numbers and ids."""
+    return _NUMBER_OR_ID.sub("#", error)
+
+
+def commonest_error(counts: Iterable[tuple[str, int]]) -> tuple[str, int]:
+    """Return the last error with the commonest pattern, and how many have that pattern."""
+    totals, examples = Counter[str](), {}
+    for error, count in counts:
+        totals[pattern := error_pattern(error)] += count
+        examples[pattern] = error
+    pattern, total = totals.most_common(1)[0]
+    return examples[pattern], total
+
+
+def _merged(reports: list[Failures]) -> Failures:
+    reports.sort(key=lambda each: each.at)
+    latest = [each for each in reports if each.at >= reports[-1].at - LATEST_S]
+    error, count = commonest_error((each.error, each.error_count) for each in latest)
+    is_requested = all(each.is_requested for each in latest)
+    return evolve(latest[-1], error=error, error_count=count, is_requested=is_requested)
+
+
+def _decoded(kind: type[T], value: dict[str, Any]) -> T:
+    """Leave out the fields that a later release has added."""
+    return kind(**{name: value[name] for name in fields_dict(kind)})  # type: ignore[arg-type]

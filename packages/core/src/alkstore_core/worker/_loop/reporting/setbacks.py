@@ -1,0 +1,155 @@
+"""Remember why a worker's attempts fail and which jobs keep snoozing, for the `Reporter`."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict, deque
+from typing import TYPE_CHECKING, Final
+
+from attrs import Factory, define
+
+from alkstore_core._state.statistics.setbacks import (
+    KEEP_S,
+    LATE_S,
+    LATEST_S,
+    RECOVERED,
+    Failures,
+    Snoozes,
+    commonest_error,
+    first_line,
+    setbacks_record,
+)
+from alkstore_core._store.records import new_id, ref_of
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from alkstore_core._attempts.outcomes import Setback
+    from alkstore_core._state.statistics.history import Totals
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.values import Job
+
+SAMPLE: Final = 50
+"""How many of a queue's latest setbacks are kept."""
+MOST: Final = 1000
+"""The most failing queues, and the most snoozing jobs, that are followed."""
+REPEATED: Final = 5
+"""How often a job must snooze to be reported."""
+LISTED: Final = 5
+"""How many snoozing jobs of a queue are reported. The oldest may end before the next write."""
+
+
+@define
+class _Failing:
+    since: float
+    at: float
+    is_final: bool = True
+    successes: int = 0
+    """The successes after the last failure, less those in `Totals` that are not collected yet."""
+    latest: deque[tuple[float, Setback]] = Factory(lambda: deque(maxlen=SAMPLE))
+
+
+@define
+class _Snoozing:
+    queue: str
+    ref: str
+    since: float
+    due: float = 0
+    count: int = 0
+
+
+class Setbacks:
+    """The recent failures and snoozes of one worker. Times are values of `Store.mark`."""
+
+    def __init__(self, totals: Mapping[str, Totals]) -> None:
+        self._id = new_id()
+        self._totals = totals
+        self._failing: dict[str, _Failing] = {}
+        self._snoozing: dict[tuple[int, str], _Snoozing] = {}
+        self._has_changed = False
+
+    def failed(self, name: str, setback: Setback, mark: float, *, is_final: bool) -> None:
+        """Note a failed attempt of a job or a step."""
+        failing, uncollected = self._failing.get(name), self._totals[name].succeeded
+        if failing is None or mark - failing.at > KEEP_S:
+            if failing is None and len(self._failing) >= MOST:
+                return
+            failing = self._failing[name] = _Failing(mark, mark)
+        elif failing.successes + uncollected > 0:
+            failing.since = mark
+        failing.at, failing.is_final, failing.successes = mark, is_final, -uncollected
+        failing.latest.append((mark, setback._replace(text=first_line(setback.text))))
+        self._has_changed = True
+
+    def recovered(self, name: str, setback: Setback, mark: float) -> None:
+        """Note that a step has succeeded after a failure."""
+        if failing := self._failing.get(name):
+            failing.successes += 1
+            failing.latest.append((mark, setback))
+            self._has_changed = True
+
+    def snoozed(self, job: Job, setback: Setback, mark: float) -> None:
+        """Note that a job or one of its steps has snoozed."""
+        key = job.id, first_line(setback.text)
+        if key not in self._snoozing and len(self._snoozing) < MOST:
+            self._snoozing[key] = _Snoozing(job.queue, ref_of(job), mark)
+        if snoozing := self._snoozing.get(key):
+            snoozing.count += 1
+            snoozing.due = mark + setback.delay
+            self._has_changed |= snoozing.count >= REPEATED
+
+    def collect(self, mark: float) -> bool:
+        """Count the successes before `totals` is cleared. Return whether to write the record."""
+        if not self._totals:
+            return False
+        for name in self._failing.keys() & self._totals.keys():
+            failing, succeeded = self._failing[name], self._totals[name].succeeded
+            self._has_changed |= succeeded > 0 and failing.successes < RECOVERED
+            failing.successes += succeeded
+        self._failing = {k: each for k, each in self._failing.items() if mark - each.at <= KEEP_S}
+        # Other workers take a job's turns too, so keep it well beyond its time unless room is short.
+        keep_s = KEEP_S if len(self._snoozing) < MOST else LATE_S
+        self._snoozing = {k: each for k, each in self._snoozing.items() if mark - each.due < keep_s}
+        has_changed, self._has_changed = self._has_changed, False
+        return has_changed
+
+    def record(self, mark: float, now: int) -> RecordWrite:
+        """Build the worker's record. `now` is the store's time at `mark`."""
+        offset = now - mark
+        failures = [_report(name, each, offset) for name, each in self._failing.items()]
+        queues = defaultdict(list)
+        for (job_id, reason), each in self._snoozing.items():
+            if each.count >= REPEATED and each.due + LATE_S > mark:
+                queues[each.queue].append((job_id, reason, each))
+        snoozes = [
+            Snoozes(
+                queue=queue,
+                job_id=job_id,
+                ref=each.ref,
+                count=each.count,
+                since=round(each.since + offset),
+                due=round(each.due + offset),
+                reason=reason,
+                jobs=len({job_id for job_id, *_ in jobs}),
+            )
+            for queue, jobs in queues.items()
+            for job_id, reason, each in jobs[:LISTED]
+        ]
+        return setbacks_record(self._id, failures, snoozes, now)
+
+
+def _report(name: str, failing: _Failing, offset: float) -> Failures:
+    latest = [each for mark, each in failing.latest if mark >= failing.at - LATEST_S]
+    failed = [each for each in latest if each.kind == "failed"]
+    error, count = commonest_error(Counter(each.text for each in failed or latest).items())
+    # The history has no successes of steps. Those of a large `map` may fail often, yet get through.
+    gets_through = 2 * (len(latest) - len(failed)) >= len(failed)
+    return Failures(
+        name=name,
+        since=round(failing.since + offset),
+        at=round(failing.at + offset),
+        successes=RECOVERED if gets_through else min(max(failing.successes, 0), RECOVERED),
+        is_final=failing.is_final,
+        is_requested=all(each.is_requested for each in failed),
+        error=error,
+        error_count=count,
+    )
