@@ -6,8 +6,7 @@ from sample_flows import MIDNIGHT
 from sample_trims import STREAM
 
 from alkstore_core import ManualClock, open_store
-from alkstore_core.fleet._stream_checks import check_streams
-from alkstore_core.overview import overview
+from alkstore_core.fleet import Fleet
 
 pytestmark = pytest.mark.parametrize("release", WITH_CONVERSATIONS, indirect=True)
 
@@ -31,6 +30,6 @@ async def test_a_consumer_behind_an_old_trim_warns(release, engine, store, caplo
 
 async def test_the_doctor_reports_old_trims(store):
     """A consumer that has skipped events gets a warning, and one that is going to gets a note."""
-    found = await check_streams(store, await overview(store), max_lag=100)
+    found = await Fleet(store).findings(max_lag=100)
     severities = {each.text.split("'")[1]: each.severity for each in found}
     assert {"behind": "info", "new": "info", "skipped": "warning"} == severities

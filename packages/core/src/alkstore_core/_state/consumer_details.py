@@ -98,7 +98,9 @@ async def read_details(
                 lag_is_exact=is_exact,
                 state=_state(report, pause, lock, is_blocked=failure is not None),
                 worker=lock.owner if lock else report.worker if report else None,
-                started_at=report.started_at if report and lock and lock.token == report.token else None,
+                started_at=report.started_at
+                if report and lock and lock.token == report.token
+                else None,
                 advanced_at=report.advanced_at if report else None,
                 oldest_unread_at=oldest,
                 paused_at=pause.since if pause else None,

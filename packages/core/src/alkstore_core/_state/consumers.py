@@ -30,6 +30,9 @@ LONGEST_NAME: Final = 255
 CONTROL_TTL: Final = 7 * 86_400
 """How long a control record without a pause lasts. A frozen process must still find it."""
 
+ADVANCE_S: Final = 10
+"""The delay before progress is reported, so that many events share one write."""
+
 UNREACHABLE: Final = 2**62
 """An offset that no event gets. An application may save a higher one to stop a consumer."""
 

@@ -11,14 +11,15 @@ from attrs import field, frozen
 from alkstore_core._state.flows.holds import list_held
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
-from alkstore_core.fleet._attention import MAX_AGE_S, check_queues, parts_of
-from alkstore_core.fleet._findings import Attention, worst_first
+from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.fleet._scope import parts_of
 from alkstore_core.overview import Overview, overview
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
     from alkstore_core import QueueStats, Store
+    from alkstore_core.fleet import FleetFinding
     from alkstore_core.overview import ConsumerOverview, QueueOverview, StreamOverview
 
 
@@ -29,8 +30,8 @@ class Snapshot:
     seen: Overview
     mark: float
     took: float
-    problems: tuple[Attention, ...] = ()
-    """The problems of tasks, queues and outboxes, worst first."""
+    problems: tuple[FleetFinding, ...] = ()
+    """The findings that are not minor, worst first."""
     holds: Mapping[str, int] = field(factory=dict)
     """The number of held jobs in each stored queue that has any."""
     has_tasks: bool = False
@@ -58,7 +59,7 @@ async def take_snapshot(
 ) -> Snapshot:
     """Take a timed snapshot of an open store.
 
-    `counts_only` leaves out what only tables need, which takes several queries for each queue.
+    `counts_only` leaves out what only tables need, which is the findings.
     """
     began = time.monotonic()
     seen = await overview(store, idle_tasks=idle_tasks)
@@ -67,7 +68,7 @@ async def take_snapshot(
         held = await list_held(OptionalRecords(store), delayed)
         holds = {name: len(jobs) for name, jobs in held.items()}
         return Snapshot(seen=seen, mark=began, took=time.monotonic() - began, holds=holds)
-    problems = tuple(worst_first(await check_queues(store, seen, MAX_AGE_S), seen.at))
+    problems = tuple(await needs_attention(store, seen))
     declared = (await TaskNames.read(store)).defaults
     return Snapshot(
         seen=seen,

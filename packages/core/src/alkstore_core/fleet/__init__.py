@@ -5,6 +5,7 @@ from alkstore_core._state.consumers import ConsumerFailure
 from alkstore_core._state.last_runs import LastRun
 from alkstore_core.fleet._bulk import BulkResult
 from alkstore_core.fleet._filter import JobFilter
+from alkstore_core.fleet._findings import FleetFinding, Subject
 from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.fleet._reasons import WaitReason
 from alkstore_core.fleet._search import SearchTimeout
@@ -32,6 +33,7 @@ __all__ = [
     "ConsumerFailure",
     "ConsumerMove",
     "Fleet",
+    "FleetFinding",
     "HistoryPoint",
     "JobDetails",
     "JobFilter",
@@ -42,6 +44,7 @@ __all__ = [
     "RunningJob",
     "SearchTimeout",
     "StreamTrim",
+    "Subject",
     "TaskSummary",
     "TimelineEvent",
     "WaitReason",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+from collections import Counter
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from attrs import frozen
@@ -26,6 +27,8 @@ if TYPE_CHECKING:
 
 NEARLY: Final = 0.8
 """A rate limit is taken to hold up a task only if at least this share of it is used."""
+NAMED: Final = 3
+"""How many of the tasks in the slots a finding names."""
 
 CauseKind = Literal[
     "paused", "no_worker", "unreported", "rate_limit", "global_concurrency", "concurrency",
@@ -115,6 +118,27 @@ class Causes:
         if limits and is_late:
             return [cause for cause, _ in limits]
         return [Cause("turn", "a worker to claim it, after any jobs ahead of it")]
+
+    def in_slots(self, queue: str, cause: Cause) -> str:
+        """Name the jobs that use the slots for which a queue's jobs wait, or return nothing."""
+        if cause.kind not in {"concurrency", "workers_busy", "turn"}:
+            return ""
+        running, named = Counter[str](), self._named_queue(queue)
+        for worker in self.takers[queue]:
+            # A limit that is reached counts the jobs of one task, or those of one named queue.
+            whose = None if worker.busy else worker.full.get(queue, (None,))[0]
+            for other, count in worker.running.items():
+                is_rival = whose == "queue" and named and self._named_queue(other) == named
+                if whose is None or other == queue or is_rival:
+                    running[other] += count
+        parts = [
+            f"{count} of {outbox_behind(name) or name!r}"
+            for name, count in running.most_common(NAMED)
+        ]
+        return ", ".join(parts) + (", and others" if len(running) > NAMED else "")
+
+    def _named_queue(self, queue: str) -> str | None:
+        return split_task_queue(self.names.defaults.get(queue, queue))[1]
 
     def _limits(self, task: str, takers: list[Server]) -> list[tuple[Cause, bool]]:
         """Return the limits that may hold up a task, each with whether it is reached right now."""

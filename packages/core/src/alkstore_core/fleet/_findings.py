@@ -16,16 +16,29 @@ WARNING_WEIGHT: Final = 10
 HALF_LIFE_S: Final = 6 * 3600
 """The time in which a past failure loses half of its weight."""
 
+_FAULTS: Final = ("queue.dead", "queue.unserved", "queue.failing")
+"""The codes that are about failed or stuck work even as information."""
+
 
 @frozen
 class Subject:
     """What a finding is about. For a task, `name` is the stored queue that has its jobs."""
 
-    kind: Literal["queue", "outbox", "schedule", "stream"]
+    kind: Literal["queue", "outbox", "schedule", "stream", "database"]
     name: str
     task: str | None = None
     named_queue: str | None = None
     consumer: str | None = None
+
+    @property
+    def label(self) -> str:
+        """`name`, or the name of the task if it shares the queue with others, as in Celery."""
+        return self.task if self.task and self.named_queue == self.name else self.name
+
+    @property
+    def operand(self) -> str:
+        """The arguments that name this queue or outbox in a command."""
+        return f"{'--outbox ' if self.kind == 'outbox' else ''}{operand(self.name)}"
 
     def __str__(self) -> str:
         if self.task is None:
@@ -35,20 +48,21 @@ class Subject:
 
 
 @frozen(kw_only=True)
-class Attention:
+class FleetFinding:
     """One thing that an operator should look at."""
 
     subject: Subject
     code: str
     """Scripts may rely on it and on `severity`, so they must not change between releases."""
-    severity: Literal["info", "warning"] = "warning"
+    severity: Literal["info", "warning", "error"] = "warning"
     text: str
     """The whole finding as a sentence."""
     detail: str = ""
     """Only the error or the cause, for a table."""
     count: int = 1
-    """How many jobs, events or schedules it affects."""
+    """How many jobs, attempts, messages, events or schedules it affects."""
     is_lower_bound: bool = False
+    """Whether `count` may be too low."""
     last_at: int | None = None
     """When it last happened, or `None` if it is still going on."""
     since: int | None = None
@@ -63,37 +77,38 @@ class Attention:
     job: str | None = None
     """The ref of the job that it is about."""
     example_id: int | None = None
-    """The id of a dead job whose error is `detail`."""
+    """The id of the job that `detail` describes."""
 
     @property
     def is_fault(self) -> bool:
         """Whether work has failed or is stuck, rather than stopped on purpose."""
-        return self.severity == "warning" or self.code in {"queue.dead", "queue.unserved"}
+        return self.severity != "info" or self.code in _FAULTS
 
 
-def worst_first(found: Iterable[Attention], now: int) -> list[Attention]:
+def worst_first(found: Iterable[FleetFinding], now: int) -> list[FleetFinding]:
     """Sort findings by severity, recency and count.
 
     The three form one weight. If they were compared in turn, one new failure would outrank any
     number that are a second older. The findings that `by_task` merges stay together.
     """
 
-    def rank(each: Attention) -> tuple[bool, bool, float]:
-        weight = max(each.count, 1) * (WARNING_WEIGHT if each.severity == "warning" else 1)
+    def rank(each: FleetFinding) -> tuple[bool, bool, bool, float]:
+        weight = max(each.count, 1) * (WARNING_WEIGHT if each.severity != "info" else 1)
         age = 0 if each.last_at is None else now - each.last_at
-        return each.is_minor, not each.is_fault, age / HALF_LIFE_S - math.log2(weight)
+        is_error = each.severity == "error"
+        return each.is_minor, not is_error, not each.is_fault, age / HALF_LIFE_S - math.log2(weight)
 
     groups = sorted(_grouped(found), key=lambda group: rank(_merged(group)))
     return [each for group in groups for each in sorted(group, key=rank)]
 
 
-def by_task(found: Iterable[Attention]) -> list[Attention]:
+def by_task(found: Iterable[FleetFinding]) -> list[FleetFinding]:
     """Merge the findings about a task's dead jobs, or its held jobs, in several named queues."""
     return [_merged(group) for group in _grouped(found)]
 
 
-def _grouped(found: Iterable[Attention]) -> Iterable[list[Attention]]:
-    groups: dict[object, list[Attention]] = {}
+def _grouped(found: Iterable[FleetFinding]) -> Iterable[list[FleetFinding]]:
+    groups: dict[object, list[FleetFinding]] = {}
     for place, each in enumerate(found):
         # The other problems, such as a pause or a missing worker, have a cause in each queue.
         is_of_task = each.subject.task and each.code in {"queue.dead", "queue.held"}
@@ -101,7 +116,7 @@ def _grouped(found: Iterable[Attention]) -> Iterable[list[Attention]]:
     return groups.values()
 
 
-def _merged(group: list[Attention]) -> Attention:
+def _merged(group: list[FleetFinding]) -> FleetFinding:
     largest = max(group, key=lambda each: each.count)
     if len(group) == 1 or not (task := largest.subject.task):
         return largest

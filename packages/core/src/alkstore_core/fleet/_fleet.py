@@ -20,6 +20,7 @@ from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._access import FleetAccess, stored_ref
+from alkstore_core.fleet._attention import MAX_AGE_S, MAX_LAG, list_findings
 from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._search import find_kept
 from alkstore_core.fleet._search_api import FleetSearch
@@ -30,8 +31,10 @@ from alkstore_core.fleet._timeline import read_timeline
 from alkstore_core.fleet._workflows import COUNTED, describe, read_run
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_duration, check_i64
+from alkstore_core.overview import overview
 from alkstore_core.spi import Topic
 from alkstore_core.spi.compat.adapter import optional
+from alkstore_core.support.durations import whole_seconds
 from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import check_name
 from alkstore_core.support.quoting import quoted
@@ -44,6 +47,7 @@ from alkstore_core.values import ScheduleOpts
 if TYPE_CHECKING:
     from datetime import timedelta
 
+    from alkstore_core.fleet._findings import FleetFinding
     from alkstore_core.fleet._values import (
         HistoryPoint,
         JobDetails,
@@ -68,9 +72,30 @@ class Fleet(FleetSearch, FleetStreams, FleetAccess):
     a named queue's name covers the jobs of all its tasks, and `TASK@QUEUE` covers one task in one
     named queue. For an outbox, pass `store.outbox(name).backing`; results use that handle's `name`.
 
-    If the engine or schema cannot store task state, only `stats`, `job`, `cancel`, `run_schedule`,
-    `consumers` and `release_lock` are sure to work. The other methods raise `NotSupported`.
+    If the engine or schema cannot store task state, only `findings`, `stats`, `job`, `cancel`,
+    `run_schedule`, `consumers` and `release_lock` are sure to work. The other methods raise
+    `NotSupported`.
     """
+
+    async def findings(
+        self, *, max_age: int | timedelta = MAX_AGE_S, max_lag: int = MAX_LAG
+    ) -> list[FleetFinding]:
+        """List what needs attention, worst first, as `alkstore doctor` does.
+
+        Args:
+            max_age: How many seconds work may wait, fail or go without progress.
+            max_lag: How many events a consumer may be behind.
+
+        Raises:
+            InvalidArgument: A threshold is negative or not a whole number.
+
+        """
+        seconds = check_i64("max_age", whole_seconds(max_age))
+        if min(seconds, check_i64("max_lag", max_lag)) < 0:
+            raise InvalidArgument(
+                f"max_age and max_lag must be at least 0; got {seconds} and {max_lag}"
+            )
+        return await list_findings(self._store, await overview(self._store), seconds, max_lag)
 
     async def pause(self, queue: str | JobSource) -> bool:
         """Stop workers from claiming a queue's jobs. Return false if it was already paused.

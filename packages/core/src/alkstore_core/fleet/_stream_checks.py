@@ -7,11 +7,11 @@ import json
 import shlex
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._display.formatting import some
-from alkstore_core._state.consumers import ConsumerKeys
+from alkstore_core._display.formatting import age, some
+from alkstore_core._state.consumers import ADVANCE_S, ConsumerKeys
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core._store.trims import consumer_key
-from alkstore_core.fleet._findings import Attention, Subject
+from alkstore_core.fleet._findings import FleetFinding, Subject
 from alkstore_core.support.stored_names import (
     MISSED_PREFIX,
     TRIMMED_PREFIX,
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from alkstore_core._state.consumer_details import ConsumerDetails
+    from alkstore_core.fleet._scope import Scope
     from alkstore_core.overview import Overview
     from alkstore_core.store import Store
 
@@ -28,17 +29,55 @@ FAILING_AFTER: Final = 3
 """How many failed attempts at one event are reported. Fewer are probably a passing fault."""
 
 
-async def check_streams(store: Store, seen: Overview, max_lag: int) -> list[Attention]:
-    """Report consumers that are blocked or paused, lag by over `max_lag`, or miss events."""
-    consumers = [consumer for stream in seen.streams for consumer in stream.details]
-    found = [each for consumer in consumers for each in _check_consumer(consumer, max_lag)]
-    return found + await _check_trims(store, seen)
+async def check_streams(scope: Scope) -> list[FleetFinding]:
+    """Report consumers that are blocked, paused or not running, lag, or miss events."""
+    found = [
+        each
+        for stream in scope.seen.streams
+        for consumer in stream.details
+        for each in (*_check_consumer(consumer, scope.max_lag), *_check_progress(scope, consumer))
+    ]
+    return found + await _check_trims(scope.store, scope.seen)
 
 
-def _check_consumer(consumer: ConsumerDetails, max_lag: int) -> Iterator[Attention]:
+def _check_progress(scope: Scope, consumer: ConsumerDetails) -> Iterator[FleetFinding]:
+    """Report a consumer that does not get to an old event. A slow one keeps finishing others."""
+    if (oldest := consumer.oldest_unread_at) is None or not scope.is_old(oldest):
+        return
+    who, now = str(ConsumerKeys(consumer.stream, consumer.name)), scope.seen.at
+    subject = Subject("stream", consumer.stream, consumer=consumer.name)
+    finding = functools.partial(FleetFinding, subject=subject, count=consumer.lag)
+    unread, names = some(consumer.lag, "event"), operands(consumer.stream, consumer.name)
+    since = max(oldest, consumer.advanced_at or 0, consumer.started_at or 0)
+    if not scope.is_old(since + ADVANCE_S):
+        return
+    if consumer.state == "offline":
+        detail = f"no worker runs it; the last was {consumer.worker!r}"
+        detail += f", where it failed: {consumer.failure.error}" if consumer.failure else ""
+        yield finding(
+            code="consumer.offline",
+            text=f"{who} has had {unread} unread for up to {age(now - oldest)}, and {detail}",
+            detail=detail,
+            since=since,
+            advice="start a worker that declares it, or remove it if you deleted it",
+            commands=(f"stream remove {names}",),
+        )
+    elif consumer.state == "running" and consumer.started_at is not None:
+        detail = f"worker {consumer.worker!r} has finished no event for {age(now - since)}"
+        yield finding(
+            code="consumer.stuck",
+            severity="info",
+            text=f"{who} may hang, with {unread} unread: {detail}",
+            detail=detail,
+            since=since,
+            advice="if it hangs, restart that worker, and give the consumer a timeout",
+        )
+
+
+def _check_consumer(consumer: ConsumerDetails, max_lag: int) -> Iterator[FleetFinding]:
     who = str(ConsumerKeys(consumer.stream, consumer.name))
     subject = Subject("stream", consumer.stream, consumer=consumer.name)
-    finding = functools.partial(Attention, subject=subject, count=consumer.lag)
+    finding = functools.partial(FleetFinding, subject=subject, count=consumer.lag)
     names = operands(consumer.stream, consumer.name)
     failure, is_stopped = consumer.failure, consumer.state == "stopped"
     if failure and (
@@ -92,7 +131,7 @@ def operands(stream: str, consumer: str) -> str:
     return dashes + shlex.join((stream, consumer))
 
 
-async def _check_trims(store: Store, seen: Overview) -> list[Attention]:
+async def _check_trims(store: Store, seen: Overview) -> list[FleetFinding]:
     """Report the consumers that are behind trimmed events, or have recently skipped some."""
     places = {
         consumer_key(prefix, stream.name, consumer.name): (stream, consumer)
@@ -100,7 +139,7 @@ async def _check_trims(store: Store, seen: Overview) -> list[Attention]:
         for consumer in stream.consumers
         for prefix in (MISSED_PREFIX, TRIMMED_PREFIX)
     }
-    found: dict[tuple[str, str], Attention] = {}
+    found: dict[tuple[str, str], FleetFinding] = {}
     async for stored in OptionalRecords(store).get_many(list(places)):
         (stream, consumer), last = places[stored.key], json.loads(stored.value)
         # A trim writes its record first, and may have failed before it deleted the event.
@@ -113,7 +152,7 @@ async def _check_trims(store: Store, seen: Overview) -> list[Attention]:
             continue
         # A consumer that is only behind may be retired, or have read the events without saving.
         if has_skipped or (stream.name, consumer.name) not in found:
-            found[stream.name, consumer.name] = Attention(
+            found[stream.name, consumer.name] = FleetFinding(
                 subject=Subject("stream", stream.name),
                 code="stream.trimmed",
                 severity="warning" if has_skipped else "info",

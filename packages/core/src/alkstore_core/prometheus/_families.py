@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from prometheus_client.core import GaugeMetricFamily
@@ -12,6 +13,7 @@ if TYPE_CHECKING:
     from prometheus_client.metrics_core import Metric
 
     from alkstore_core._state.consumer_details import ConsumerDetails
+    from alkstore_core.fleet import FleetFinding
     from alkstore_core.overview import ConsumerOverview, Overview, QueueOverview, StreamOverview
 
 STATES: Final = ("ready", "delayed", "processing", "lapsed", "expired", "dead")
@@ -59,6 +61,24 @@ def families_of(seen: Overview, limit: int) -> list[Metric]:
     return [*families, locks, next_fires, omitted]
 
 
+def findings_family(findings: list[FleetFinding], limit: int) -> Metric:
+    """Return the gauge of findings, for up to `limit` subjects of each code and severity."""
+    gauge = GaugeMetricFamily(
+        "alkstore_findings", "Number of jobs, events or schedules that a finding is about."
+    )
+    counts, listed = Counter[tuple[str, ...]](), Counter[tuple[str, ...]]()
+    for each in findings:
+        subject = each.subject
+        key = each.code, each.severity, subject.kind, subject.label, subject.consumer or ""
+        counts[key] += max(each.count, 1)
+    for values, count in counts.items():
+        listed[values[:2]] += 1
+        if listed[values[:2]] <= limit:
+            labels = zip(("code", "severity", "kind", "subject", "consumer"), values, strict=True)
+            gauge.add_sample(gauge.name, {name: value for name, value in labels if value}, count)
+    return gauge
+
+
 def _of_queues(queues: tuple[QueueOverview, ...]) -> list[Metric]:
     jobs = GaugeMetricFamily(
         "alkstore_queue_jobs",
@@ -70,11 +90,17 @@ def _of_queues(queues: tuple[QueueOverview, ...]) -> list[Metric]:
         "Seconds that the oldest ready job has waited; 0 if no job is ready.",
         labels=("queue", "kind"),
     )
+    retrying = GaugeMetricFamily(
+        "alkstore_queue_retrying_jobs",
+        "Number of the delayed jobs that wait for another attempt after a failure.",
+        labels=("queue", "kind"),
+    )
     for queue in queues:
+        retrying.add_metric((queue.name, queue.kind), queue.retrying)
         for state in STATES:
             jobs.add_metric((queue.name, queue.kind, state), getattr(queue.stats, state))
         oldest.add_metric((queue.name, queue.kind), queue.stats.oldest_ready_age_s or 0)
-    return [jobs, oldest]
+    return [jobs, oldest, retrying]
 
 
 def _of_named_queues(queues: tuple[QueueOverview, ...]) -> list[Metric]:

@@ -11,9 +11,10 @@ from prometheus_client.core import GaugeMetricFamily
 from alkstore_core._state.flows.holds import COUNTED, list_held
 from alkstore_core._state.raised import RECENT_S, list_raised
 from alkstore_core._store.records import OptionalRecords
+from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._blocked import blocked_ages
 from alkstore_core.overview import overview
-from alkstore_core.prometheus._families import families_of, stored_queues
+from alkstore_core.prometheus._families import families_of, findings_family, stored_queues
 from alkstore_core.support.stored_names import DUE_PREFIX, PERIODIC_PREFIX, RECENTLY_RAISED_PREFIX
 from alkstore_core.tasks._schedules.control import deleted_tasks, scan_schedules
 from alkstore_core.tasks._schedules.stored import schedule_in
@@ -50,7 +51,8 @@ async def read_families(records: Records, limit: int) -> list[Metric]:
     for labels, age in Counter(await blocked_ages(records.store)).most_common(limit):
         blocked.add_metric(labels, age)
     deaths, held = await _recent_deaths(records, seen, limit), await _held(records, seen, limit)
-    return [*families_of(seen, limit), runs, blocked, deaths, held]
+    findings = findings_family(await needs_attention(records.store, seen), limit)
+    return [*families_of(seen, limit), runs, blocked, deaths, held, findings]
 
 
 async def _held(records: Records, seen: Overview, limit: int) -> Metric:

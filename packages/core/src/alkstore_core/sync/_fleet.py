@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from alkstore_core.fleet._attention import MAX_AGE_S, MAX_LAG
 from alkstore_core.sync._fleet_access import SyncFleetAccess
 from alkstore_core.sync._fleet_search import SyncFleetSearch
 from alkstore_core.sync._fleet_streams import SyncFleetStreams
@@ -14,6 +15,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._state.last_runs import LastRun
     from alkstore_core.fleet import (
+        FleetFinding,
         HistoryPoint,
         JobDetails,
         PeriodicTask,
@@ -29,6 +31,12 @@ if TYPE_CHECKING:
 
 class SyncFleet(SyncFleetSearch, SyncFleetStreams, SyncFleetAccess):
     """The synchronous version of `Fleet`, for a `SyncStore`."""
+
+    def findings(
+        self, *, max_age: int | timedelta = MAX_AGE_S, max_lag: int = MAX_LAG
+    ) -> list[FleetFinding]:
+        """List what needs attention, worst first, as `Fleet.findings` does."""
+        return self._store.call(self._fleet.findings, max_age=max_age, max_lag=max_lag)
 
     def pause(self, queue: str | SyncJobSource) -> bool:
         """Stop workers from claiming a queue's jobs. Return false if it was already paused."""

@@ -8,7 +8,7 @@ from waiting import until
 
 from alkstore_core import DatabaseError
 from alkstore_core._state import consumer_details
-from alkstore_core.fleet._stream_checks import check_streams
+from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import Fail, PoisonedEvent, Retry
@@ -18,7 +18,7 @@ in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 
 async def findings(store):
     """Return the severity of each finding about streams, by code."""
-    found = await check_streams(store, await overview(store), 1000)
+    found = await Fleet(store).findings()
     return {each.code: each.severity for each in found}
 
 

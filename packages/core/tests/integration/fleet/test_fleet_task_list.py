@@ -20,7 +20,6 @@ from alkstore_core._state.task_names import declare_tasks
 from alkstore_core._store.records import Records, record
 from alkstore_core._supervisor.application import load
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._schedule_checks import check_schedules
 from alkstore_core.overview import overview
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail
@@ -168,7 +167,7 @@ async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
     ):
         async with running(app_with(module, names), **options):
             await until(fleet.workers)
-            found = await check_schedules(store, await overview(store))
+            found = [each for each in await fleet.findings() if each.subject.kind == "schedule"]
             assert [each.subject.name for each in found] == [*late, "tick2"]
 
 

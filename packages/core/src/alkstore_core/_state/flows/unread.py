@@ -5,18 +5,25 @@ from __future__ import annotations
 import json
 import logging
 from collections import Counter
-from typing import TYPE_CHECKING, Final, Literal
+from itertools import groupby
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from alkstore_core._job_records.conversations import messages_prefix
 from alkstore_core._job_records.history import READ, fields_of
 from alkstore_core._state import keys
+from alkstore_core._state.exclusion import run_all
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import active_shard, public_id
-from alkstore_core.support.stored_names import INBOX_PREFIX, SUCCESSOR_PART, UNREAD_PREFIX
+from alkstore_core.support.stored_names import (
+    INBOX_PREFIX,
+    RECHECK_PREFIX,
+    SUCCESSOR_PART,
+    UNREAD_PREFIX,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
@@ -32,7 +39,22 @@ KEEP_S: Final = 30 * 86_400
 _SHORTEST_S, _LONGEST_S = 2**2, 2**16
 """The bounds of the interval at which an inbox is checked while it has messages."""
 
+_SAMPLED: Final = 10
+"""How many inboxes `sample_backlogs` reads."""
+_SAMPLED_PAGES: Final = 3
+_COUNTED: Final = 100
+
 _log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class Backlog(NamedTuple):
+    """The unread messages on one topic of a live job."""
+
+    job: Job
+    topic: str
+    count: int  # type: ignore[assignment]
+    is_lower_bound: bool
+    since: int
 
 
 def unread_prefix(ref: str) -> str:
@@ -55,6 +77,48 @@ async def check_inboxes(records: Records, inboxes: Sequence[str], progress: Prog
         if await _readers(records, (inbox,)) == {inbox: ref}:  # Or else it has just continued.
             await _report(records, inbox, ref)
     return set(jobs)
+
+
+async def sample_backlogs(records: Records, before: int) -> list[Backlog]:
+    """Return some of the topics with a message that was sent `before` a time, oldest first."""
+    due, after = [], ""
+    for _ in range(_SAMPLED_PAGES):
+        page = await records.reader().scan_previews(RECHECK_PREFIX, after, PAGE, 1)
+        due += [each.key.split("/") for each, _ in page]
+        if len(page) < PAGE:
+            break
+        after = page[-1].record.key
+    # Each inbox with messages has a check due, and the older they are, the later it tends to be.
+    listed = dict.fromkeys(key[4] for key in reversed(due) if f"{key[3]}/" == INBOX_PREFIX)
+    inboxes = list(listed)[:_SAMPLED]
+    topics = await run_all(_topics(records, inbox) for inbox in inboxes)
+    old = {
+        inbox: stale
+        for inbox, found in zip(inboxes, topics, strict=True)
+        if (stale := [each for each in found if each[-1] < before])
+    }
+    readers = await _readers(records, old)
+    jobs = await locate(records, readers.values())
+    live = {
+        inbox: job for inbox, ref in readers.items() if (job := jobs.get(ref)) and not job.died_at
+    }
+    backlogs = [Backlog(job, *each) for inbox, job in live.items() for each in old[inbox]]
+    return sorted(backlogs, key=lambda each: each.since)
+
+
+async def _topics(records: Records, inbox: str) -> list[tuple[str, int, bool, int]]:
+    """Return the fields of a `Backlog` after `job`, for the first topics of an inbox."""
+    found, after = [], ""
+    for _ in range(_SAMPLED_PAGES):
+        page = await records.reader().scan_previews(messages_prefix(inbox), after, _COUNTED, READ)
+        for prefix, group in groupby(page, lambda each: each.record.key.rpartition("/")[0]):
+            messages, after = list(group), f"{prefix}/~"
+            first = fields_of(messages[0].record.value)
+            is_cut = len(page) == _COUNTED and messages[-1] is page[-1]
+            found.append((first["topic"], len(messages), is_cut, int(first["at"])))
+        if len(page) < _COUNTED:
+            break
+    return found
 
 
 async def report_signals(records: Records, ended: Sequence[str]) -> None:

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
-from rich.table import Table
-from rich.text import Text
 
 from alkstore_core import DatabaseError, __version__
 from alkstore_core.cli._commands.doctor_checks import Bounds, Result, examine
@@ -15,14 +13,13 @@ from alkstore_core.cli._errors import DATABASE, OK, REFUSED, NoDatabase
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import OFFSET, Seconds, json_option, url_option
 from alkstore_core.cli._render.escaping import safe
+from alkstore_core.cli._render.findings import FindingLines
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._target import mention_shards
 from alkstore_core.fleet._attention import MAX_AGE_S, MAX_LAG
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
-
-_STYLES = {"ok": "green", "info": "cyan", "warning": "yellow", "error": "bold red"}
 
 
 @click.command()
@@ -31,7 +28,7 @@ _STYLES = {"ok": "green", "info": "cyan", "warning": "yellow", "error": "bold re
     type=Seconds(),
     default=MAX_AGE_S,
     show_default=True,
-    help="Warn about jobs that have been ready, or behind a lock or group, for longer than this.",
+    help="Report work that has waited, failed or made no progress for longer than this.",
 )
 @click.option(
     "--max-lag",
@@ -61,12 +58,9 @@ def doctor(
     mention_shards()
     results = run(_examine(url, Bounds(max_age=max_age, max_lag=max_lag)))
     if as_json:
-        findings = [
-            {"code": r.code, "severity": r.severity, "message": safe(r.message)} for r in results
-        ]
-        emit({"version": __version__, "findings": findings})
+        emit({"version": __version__, "findings": [*map(_fields, results)]})
     else:
-        _show(results)
+        show(FindingLines((each.severity, each.code, each.message) for each in results))
     if results[0].severity == "error":
         ctx.exit(DATABASE)
     bad = {"error", "warning"} if strict else {"error"}
@@ -90,9 +84,8 @@ async def _examine(url: str | None, bounds: Bounds) -> Sequence[Result]:
     return results
 
 
-def _show(results: Sequence[Result]) -> None:
-    lines = Table.grid(padding=(0, 2, 0, 0))
-    for result in results:
-        message = Text.assemble((f"{result.code}: ", "dim"), safe(result.message))
-        lines.add_row(Text(result.severity, style=_STYLES[result.severity]), message)
-    show(lines)
+def _fields(result: Result) -> dict[str, Any]:
+    fields = {"code": result.code, "severity": result.severity, "message": safe(result.message)}
+    if (found := result.finding) is None or found.subject.kind == "database":
+        return fields
+    return {**fields, "subject": found.subject.label, "count": found.count, "since": found.since}

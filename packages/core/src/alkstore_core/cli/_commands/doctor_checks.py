@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import statistics
 import time
@@ -13,14 +14,18 @@ from attrs import frozen
 
 from alkstore_core import DatabaseError, NotSupported
 from alkstore_core._state.messages import uncounted_failures
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import OptionalRecords
+from alkstore_core.cli._render.findings import message_of
 from alkstore_core.cli._render.numbers import age
-from alkstore_core.cli._target import ref_id, suggested
-from alkstore_core.fleet import _attention as attention
-from alkstore_core.fleet._findings import Attention, worst_first
-from alkstore_core.fleet._schedule_checks import LATE_S, check_scheduled_tasks, check_schedules
-from alkstore_core.fleet._stream_checks import check_streams
+from alkstore_core.fleet._attention import list_findings
+from alkstore_core.fleet._findings import FleetFinding, worst_first
+from alkstore_core.fleet._schedule_checks import LATE_S, check_scheduled_tasks
+from alkstore_core.fleet._scope import parts_of
 from alkstore_core.overview import overview
 from alkstore_core.support.capabilities import has_advisories
+from alkstore_core.support.stored_names import SCHEDULE_PREFIX
+from alkstore_core.tasks._schedules.control import scan_schedules
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable
@@ -47,6 +52,7 @@ class Result:
     code: str
     severity: Severity
     message: str
+    finding: FleetFinding | None = None
 
 
 @frozen(kw_only=True)
@@ -63,7 +69,7 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
         ("latency", _latency),
         ("clock", _clock),
         ("notify", _notify),
-        ("diagnose", _diagnose),
+        ("diagnose", _advisories),
         ("overview", functools.partial(_check_work, bounds=bounds)),
     )
     for code, check in checks:
@@ -72,42 +78,45 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
                 yield result
         except DatabaseError as error:
             yield Result(code, "error", str(error))
+            if code == "overview":  # The engine may know why, as when its schema is incomplete.
+                with contextlib.suppress(DatabaseError):
+                    for each in await store.diagnose():
+                        yield Result(each.code, each.severity, each.message)
 
 
 async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
     seen = await overview(store)
     # Warn only about claims that are still expired after the workers have had time to notice.
-    if lapsed := {(q.kind, q.name) for q in attention.parts_of(seen) if q.stats.lapsed}:
+    if lapsed := {(q.kind, q.name) for q in parts_of(seen) if q.stats.lapsed}:
         await asyncio.sleep(SERVED_WITHIN_S)
         seen = await overview(store)
-    queues = await attention.check_queues(store, seen, bounds.max_age)
-    queues = [
-        q for q in queues if q.code != "queue.lapsed" or (q.subject.kind, q.subject.name) in lapsed
+    found = [
+        each
+        for each in await list_findings(store, seen, bounds.max_age, bounds.max_lag)
+        if each.code != "queue.lapsed" or (each.subject.kind, each.subject.name) in lapsed
     ]
-    streams = await check_streams(store, seen, bounds.max_lag)
-    schedules = await check_schedules(store, seen)
-    problems = [*queues, *streams, *schedules, *await check_scheduled_tasks(store)]
-    results = [_result(each) for each in worst_first(problems, seen.at)]
-    for code, found, all_is_well in (
-        ("queues", queues, "no job in an active queue has waited longer than --max-age"),
-        ("streams", streams, "no consumer is more than --max-lag events behind"),
-        ("schedules", schedules, f"no schedule is more than {LATE_S} s late"),
+    # The other tools read only the first task schedules.
+    saved = [each async for each in scan_schedules(OptionalRecords(store), SCHEDULE_PREFIX)]
+    undeclared = await check_scheduled_tasks(await TaskNames.read(store), saved) if saved else []
+    found = worst_first(dict.fromkeys((*found, *undeclared)), seen.at)
+    results = [Result(each.code, each.severity, message_of(each), each) for each in found]
+    if not any(each.subject.kind == "database" for each in found):
+        results.insert(0, Result("diagnose", "ok", "the engine reports no problems"))
+    for code, kinds, all_is_well in (
+        (
+            "queues",
+            ("queue", "outbox"),
+            "no job in an active queue has waited longer than --max-age",
+        ),
+        ("streams", ("stream",), "no consumer is more than --max-lag events behind"),
+        ("schedules", ("schedule",), f"no schedule is more than {LATE_S} s late"),
     ):
-        if all(each.severity == "info" for each in found):
+        own = [each for each in found if each.subject.kind in kinds or each.code == "overview"]
+        if all(each.severity == "info" for each in own):
             results.append(Result(code, "ok", all_is_well))
     if note := await uncounted_failures(store, max([0, *(q.stats.dead for q in seen.queues)])):
         results.append(Result("celery.uncounted", "info", note))
     return results
-
-
-def _result(found: Attention) -> Result:
-    advice = found.advice or ("run" if found.commands and found.severity == "warning" else "")
-    text = f"{found.text}; {advice}" if advice else found.text
-    if ref := found.blocker or found.job:
-        text += f" (its ref is {ref_id(ref)})"
-    if found.commands:
-        text += f": {'; '.join(map(suggested, found.commands))}"
-    return Result(found.code, found.severity, text)
 
 
 async def _latency(store: Store) -> list[Result]:
@@ -166,14 +175,10 @@ async def _notify(store: Store) -> list[Result]:
     return [Result("notify", "ok", f"a test notification arrived in {_ms(took)}")]
 
 
-async def _diagnose(store: Store) -> list[Result]:
-    found = await store.diagnose()
-    results = [] if found else [Result("diagnose", "ok", "the engine reports no problems")]
-    # Advisories are warnings about the installed software rather than the database. `diagnose()`
-    # leaves them out, so add them here.
-    if has_advisories(store):
-        found = [*found, *store.advisories()]
-    return results + [Result(finding.code, finding.severity, finding.message) for finding in found]
+async def _advisories(store: Store) -> list[Result]:
+    """Return the engine's notes about the installed software, which `diagnose()` leaves out."""
+    found = store.advisories() if has_advisories(store) else ()
+    return [Result(finding.code, finding.severity, finding.message) for finding in found]
 
 
 def _ms(seconds: float) -> str:

@@ -13,6 +13,7 @@ from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import Duration, json_option, url_option
 from alkstore_core.cli._prompts import mention_failures
 from alkstore_core.cli._render.dashboard import board
+from alkstore_core.cli._render.findings import attention_section
 from alkstore_core.cli._render.json_fields import status_fields
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._snapshots import Rates, Snapshot, take_snapshot
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
 @json_option
 @url_option
 def status(url: str | None, watch_for: float | None, *, as_json: bool) -> None:
-    """Show queues, outboxes, streams, consumers, locks and schedules.
+    """Show what needs attention, and the queues, outboxes, streams, locks and schedules.
 
     A queue or task is listed if it is paused or has a pending, running or dead job, and a task also
     if a live worker declares it. Named queues count the same jobs again. A stream is listed if it
@@ -52,6 +53,8 @@ def status(url: str | None, watch_for: float | None, *, as_json: bool) -> None:
         emit(status_fields(snapshots[-1], rates))
         return
     sheets = [*board(snapshots[-1], rates)]
+    if attention := [*attention_section(snapshots[-1].problems)]:
+        show(*attention, *([Text()] if sheets else []))
     for place, sheet in enumerate(sheets):
         show(*([Text()] if place else []), sheet)
     if not sheets:

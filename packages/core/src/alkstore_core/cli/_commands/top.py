@@ -17,6 +17,7 @@ from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import Duration, url_option
 from alkstore_core.cli._render.dashboard import board
 from alkstore_core.cli._render.escaping import safe, shown
+from alkstore_core.cli._render.findings import attention_section
 from alkstore_core.cli._render.numbers import iso_time
 from alkstore_core.cli._render.output import new_console
 from alkstore_core.cli._shutdown import run_until_stopped
@@ -76,7 +77,7 @@ async def _next(
         now = await take_snapshot(store)
     except DatabaseError as error:
         trouble = Text(f"cannot refresh, retrying: {safe(str(error))}", style="bold red")
-        old = [] if before is None else [*board(before, None)]
+        old = [] if before is None else [*attention_section(before.problems), *board(before, None)]
         return before, Group(trouble, *old)
     rates = None if before is None else Rates(before, now)
     when = iso_time(now.seen.at)
@@ -84,7 +85,7 @@ async def _next(
         (where, "bold"), "  ", (when, "dim"), "  ", ("q quits", "dim"), overflow="ellipsis"
     )
     head.no_wrap = True
-    sheets = [*board(now, rates)]
+    sheets = [*attention_section(now.problems), *board(now, rates)]
     return now, Group(head, *sheets) if sheets else Group(head, Text("the store is empty"))
 
 

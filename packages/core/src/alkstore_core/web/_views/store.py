@@ -16,6 +16,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._findings import by_task
 from alkstore_core.fleet._fleet import OptionalFleet
+from alkstore_core.fleet._scope import parts_of
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.tasks._schedules.control import deleted_tasks
 from alkstore_core.web import _filters as shown
@@ -75,6 +76,8 @@ class StorePages:
             now=seen.at,
             seen=seen,
             attention=by_task(attention),
+            retrying={(q.kind, q.name) for q in parts_of(seen) if q.retrying},
+            listed_schedules={*(t.name for t in periodic), *(s.name for s in seen.schedules)},
             held={each.subject.name: each.count for each in attention if each.code == "queue.held"},
             uncounted=await uncounted_failures(
                 self._store, max([0, *(q.stats.dead for q in busy)])

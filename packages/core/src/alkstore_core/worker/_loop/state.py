@@ -22,11 +22,10 @@ from alkstore_core._store.records import ref_of
 from alkstore_core.support.shards import labelled
 
 if TYPE_CHECKING:
-    from alkstore_core._attempts.outcomes import Setback
     import asyncio
     from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 
-    from alkstore_core._attempts.outcomes import Ending
+    from alkstore_core._attempts.outcomes import Ending, Setback
     from alkstore_core.jobs import JobHandle
     from alkstore_core.queues import JobSource
     from alkstore_core.spi import FinishedJob, FollowUp, PlainFinish, RecordWrite, Settlement, Topic

@@ -263,7 +263,9 @@ class _Activity(Activity):
         self.listed: dict[tuple[int, int], Job] = {}
         self._status, self.shared_tasks = status, sorted(tasks)
 
-    def count(self, queue: str, task: str | None, state: str, seconds: float | None, error: str | None) -> None:
+    def count(
+        self, queue: str, task: str | None, state: str, seconds: float | None, error: str | None
+    ) -> None:
         """Count an attempt that has succeeded or failed, for its queue and for its task."""
         for name in (queue, shared_name(queue, task)) if task else (queue,):
             # Create the histogram even without a run time: readers find a task's queues by it.

@@ -224,9 +224,7 @@ class Reporter:
         now = await self._now()
         self._started_at = self._started_at or now
         self._add_to_minute(now - now % MINUTE)
-        while self._setbacks:
-            write = self._setbacks.pop().record(self._store.mark(), now)
-            self._unwritten[write.key] = write
+        self._add_setbacks(now)
         pending = list(self._unwritten.values())
         writes = pending.copy()
         if renew and self.workers:
@@ -287,6 +285,11 @@ class Reporter:
         self._unwritten.update((write.key, write) for write in writes)
         self._counted.clear()
         self._timed.clear()
+
+    def _add_setbacks(self, now: int) -> None:
+        while self._setbacks:
+            write = self._setbacks.pop().record(self._store.mark(), now)
+            self._unwritten[write.key] = write
 
     def _describe(self) -> dict[str, Any]:
         queues = [row for each in self.workers for row in each.queues()]

@@ -106,7 +106,7 @@ class Setbacks:
             self._has_changed |= succeeded > 0 and failing.successes < RECOVERED
             failing.successes += succeeded
         self._failing = {k: each for k, each in self._failing.items() if mark - each.at <= KEEP_S}
-        # Other workers take a job's turns too, so keep it well beyond its time unless room is short.
+        # Other workers take a job's turns too, so keep it beyond its time while there is room.
         keep_s = KEEP_S if len(self._snoozing) < MOST else LATE_S
         self._snoozing = {k: each for k, each in self._snoozing.items() if mark - each.due < keep_s}
         has_changed, self._has_changed = self._has_changed, False

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._attempts.decision import describe
 from alkstore_core._attempts.exceptions import Retry
 from alkstore_core._process.timers import Alarm
-from alkstore_core._state.consumers import ConsumerFailure, Report
+from alkstore_core._state.consumers import ADVANCE_S, ConsumerFailure, Report
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.support.outages import OutageLog, outages_of
@@ -23,9 +23,6 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.streams.leases import Lease
 
 _log = logging.getLogger("alkstore_core.worker._streams.consumer")
-
-ADVANCE_S: Final = 10
-"""The delay before progress is reported, so that many events share one write."""
 
 RETRY_S: Final = 2
 

@@ -1,0 +1,195 @@
+"""Find the work that starts again and again without ending: it keeps failing, or snoozing."""
+
+from __future__ import annotations
+
+import shlex
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._display.formatting import age, some
+from alkstore_core._state.flows.releasing import locate
+from alkstore_core._state.raised import RECENT_S
+from alkstore_core._state.statistics.history import Totals, read_series
+from alkstore_core._state.statistics.minutes import MINUTE, is_shared, queue_and_task
+from alkstore_core._state.statistics.setbacks import KEEP_S, RECOVERED, Failures, read_setbacks
+from alkstore_core.fleet._findings import FleetFinding
+from alkstore_core.support.names import backing_queue
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from alkstore_core._state.statistics.setbacks import Snoozes
+    from alkstore_core.fleet._findings import Subject
+    from alkstore_core.fleet._scope import Scope
+    from alkstore_core.overview import QueueOverview
+
+FAILING_AFTER: Final = 5
+"""Fewer failed attempts are probably a passing fault."""
+FAILURES_PER_SUCCESS: Final = 1.5
+"""More than this are "most attempts". If each job fails once, failures lead by those in backoff."""
+MANY_RETRIES: Final = 100
+
+
+class _Spell(NamedTuple):
+    """The latest minutes of a history, in which most attempts have failed."""
+
+    first: int
+    last: int
+    """The last minute with a failure."""
+    failed: int
+    attempts: int
+
+
+async def check_setbacks(scope: Scope) -> list[FleetFinding]:
+    """Report the tasks, queues and outboxes whose jobs keep failing or snoozing."""
+    failures, snoozes = await read_setbacks(scope.records)
+    failing = await _check_failing(scope, failures)
+    named = {_stored_queue(each.subject) for each in failing}
+    many = [n for n, q in scope.queues.items() if q.retrying >= MANY_RETRIES and n not in named]
+    retrying = [
+        _retrying(subject, scope.queues[name].retrying, failures.get(name))
+        for name, subject in (await scope.subjects(many)).items()
+    ]
+    return failing + retrying + await _check_snoozes(scope, snoozes)
+
+
+async def _check_failing(scope: Scope, failures: Mapping[str, Failures]) -> list[FleetFinding]:
+    # Supervisors and older workers count failures without describing them.
+    split = {queue_and_task(name)[0] for name in failures if is_shared(name)}
+    counted = [
+        n for n, q in scope.queues.items() if (q.retrying or q.stats.dead) and n not in split
+    ]
+    names, now = sorted({*failures, *counted}), scope.seen.at
+    series = await read_series(scope.records, names, now - KEEP_S, now) if names else {}
+    found = []
+    for name, subject in (await scope.subjects(names)).items():
+        queue = scope.queues.get(_stored_queue(subject))
+        minutes = {at: each for at, each in series[name].items() if at >= now - KEEP_S}
+        if spell := _find_spell(minutes, queue.stats.processing if queue else 0):
+            latest = _latest(name, spell, failures.get(name), now)
+            if _goes_on(latest, queue, now):
+                retrying = queue.retrying if queue and not is_shared(name) else 0
+                found.append(_failing(scope, subject, spell, latest, retrying))
+    return found
+
+
+def _find_spell(minutes: Mapping[int, Totals], running: int) -> _Spell | None:
+    """Go back through the minutes until successes lead, and stop where failures lead most."""
+    total, spell, lead, last = Totals(), None, 0.0, 0
+    for minute in sorted(minutes, reverse=True):
+        total.add(minutes[minute])
+        last = last or (minute if total.failed else 0)
+        # A workflow that has reached a wait has not failed, though it may succeed only weeks later.
+        passed = max(total.succeeded, total.started - total.failed - running)
+        excess = total.failed / FAILURES_PER_SUCCESS - passed
+        if excess <= -RECOVERED:
+            break
+        if excess > lead:
+            spell, lead = _Spell(minute, last, total.failed, total.failed + passed), excess
+    return spell if spell and spell.failed >= FAILING_AFTER else None
+
+
+def _latest(name: str, spell: _Spell, reported: Failures | None, now: int) -> Failures:
+    """Return what is known of the last failure. Without a report, that is only its minute."""
+    # A minute counts what was written in it, which can be a little later than the failure.
+    if reported and reported.at >= spell.last - MINUTE:
+        return reported
+    at = min(spell.last + MINUTE - 1, now)
+    return Failures(
+        name=name,
+        since=at,
+        at=at,
+        successes=0,
+        is_final=True,
+        is_requested=False,
+        error=reported.error if reported else "",
+        error_count=0,
+    )
+
+
+def _goes_on(latest: Failures, queue: QueueOverview | None, now: int) -> bool:
+    """Return false if the jobs have recovered or are gone, or if their last death is past."""
+    if latest.successes >= RECOVERED:
+        return False
+    if queue and queue.retrying:
+        return True
+    if latest.is_final:
+        return now - latest.at < (MINUTE if latest.successes else RECENT_S)
+    is_retried = bool(queue and (queue.stats.ready or queue.stats.processing))
+    return is_retried and not latest.successes and now - latest.at < RECENT_S
+
+
+def _failing(
+    scope: Scope, subject: Subject, spell: _Spell, latest: Failures, retrying: int
+) -> FleetFinding:
+    since = min(latest.since, spell.first + MINUTE - 1)
+    is_certain = latest.at - since >= scope.max_age and not latest.is_requested
+    text = f"{subject} has failed in {spell.failed} of its last {spell.attempts} attempts"
+    text += f", for {age(scope.seen.at - since)}"
+    text += f", with {some(retrying, 'job')} waiting for a retry" if retrying else ""
+    return FleetFinding(
+        subject=subject,
+        code="queue.failing",
+        severity="warning" if is_certain else "info",
+        text=f"{text}: {latest.error}" if latest.error else text,
+        detail=latest.error,
+        count=retrying or spell.failed,
+        since=since,
+        advice="fix the cause, and until then pause it so that its jobs keep their attempts",
+        commands=(f"pause {subject.operand}",),
+    )
+
+
+def _retrying(subject: Subject, count: int, latest: Failures | None) -> FleetFinding:
+    text, error = f"{subject} has {count} jobs waiting for a retry", latest.error if latest else ""
+    queue = shlex.quote(_stored_queue(subject))
+    return FleetFinding(
+        subject=subject,
+        code="queue.retrying",
+        severity="info",
+        text=f"{text}: {error}" if error else text,
+        detail=error,
+        count=count,
+        advice="once the cause is fixed, use Run now to end their backoff",
+        commands=(f"search --queue {queue} --state retrying --run-now",),
+    )
+
+
+async def _check_snoozes(scope: Scope, snoozes: list[Snoozes]) -> list[FleetFinding]:
+    """Report each queue's job that has kept snoozing for longest."""
+    old = [each for each in snoozes if scope.is_old(each.since) and each.queue in scope.queues]
+    jobs = await locate(scope.records, [each.ref for each in old if each.ref])
+    first: dict[str, Snoozes] = {}
+    for each in old:
+        stats, job = scope.queues[each.queue].stats, jobs.get(each.ref)
+        # A plain job has no ref to find it by, so ask only whether its queue has any job left.
+        is_gone = each.ref and not (job and job.died_at is None)
+        if not is_gone and (stats.ready or stats.delayed or stats.processing):
+            first.setdefault(each.queue, each)
+    found = []
+    for name, subject in (await scope.subjects(first)).items():
+        each = first[name]
+        detail = f"job {each.job_id} has snoozed at least {each.count} times"
+        detail += f" in {age(scope.seen.at - each.since)}"
+        detail += f" ({each.reason})" if each.reason else ""
+        more = f", and {some(each.jobs - 1, 'more job')} like it" if each.jobs > 1 else ""
+        found.append(
+            FleetFinding(
+                subject=subject,
+                code="job.snoozing",
+                severity="info",
+                text=f"{subject} does not finish: {detail}{more}",
+                detail=detail,
+                count=each.jobs,
+                is_lower_bound=True,
+                since=each.since,
+                advice="a snooze uses no attempt, so cancel the job if it waits in vain",
+                commands=(f"cancel {subject.operand} {each.job_id}",),
+                job=each.ref or None,
+                example_id=each.job_id,
+            )
+        )
+    return found
+
+
+def _stored_queue(subject: Subject) -> str:
+    return backing_queue(subject.name) if subject.kind == "outbox" else subject.name

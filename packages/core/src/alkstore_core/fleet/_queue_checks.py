@@ -1,0 +1,179 @@
+"""Find the jobs of tasks, queues and outboxes that do not start, or are dead."""
+
+from __future__ import annotations
+
+import shlex
+from typing import TYPE_CHECKING, Any, Final
+
+from attrs import evolve
+
+from alkstore_core._display.formatting import age, some
+from alkstore_core._state.serving import SILENT_S
+from alkstore_core._store.records import Records
+from alkstore_core.fleet._blocked import longest_blocked, longest_waiting_clean_ups
+from alkstore_core.fleet._causes import Causes
+from alkstore_core.fleet._findings import FleetFinding, operand
+from alkstore_core.fleet._latest_deaths import Death, commonest, latest_deaths
+from alkstore_core.fleet._reasons import explain
+from alkstore_core.support.names import is_own_worker_id
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from alkstore_core.fleet._findings import Subject
+    from alkstore_core.fleet._scope import Scope
+    from alkstore_core.values import Job
+
+_CHECK_BLOCKER: Final = (
+    "check the job in its way; if it hangs, cancel it, and restart its worker if it still runs"
+)
+
+
+async def check_queues(scope: Scope) -> list[FleetFinding]:
+    """Report what the counts of each stored queue show, with its cause."""
+    queues, records = scope.queues, Records(scope.store)
+    causes = await Causes.read(records, [name for name, q in queues.items() if q.stats.ready])
+    dead = {name: q.stats.dead for name, q in queues.items() if q.stats.dead}
+    deaths = await latest_deaths(scope.store, dead)
+    claimed = [name for name, q in queues.items() if q.stats.lapsed or q.stats.processing]
+    jobs = await records.reader().locate_claimed(claimed) if claimed else []
+    claims, found = {job.queue: job for job in jobs}, list[FleetFinding]()
+    for name, subject in (await scope.subjects(queues)).items():
+        found += _check_queue(scope, name, subject, causes)
+        if name in claims:
+            found += _check_claim(scope, subject, claims[name], causes)
+        if name in dead:
+            found.append(_check_dead(subject, deaths[name], dead[name]))
+    return found
+
+
+async def check_blocked(scope: Scope) -> list[FleetFinding]:
+    """Report each queue's jobs that have waited too long for another job."""
+    store, found = scope.store, []
+    active = {name for name, queue in scope.queues.items() if not queue.paused}
+    blocked = [*(await longest_blocked(store)).values(), *await longest_waiting_clean_ups(store)]
+    stuck = [(job, s) for job, s in blocked if s > scope.max_age and job.queue in active]
+    reasons = await explain(store, [job for job, _ in stuck])
+    subjects = await scope.subjects([job.queue for job, _ in stuck])
+    for (job, waited), reason in zip(stuck, reasons, strict=True):
+        if reason is not None:
+            subject = subjects[job.queue]
+            found.append(
+                FleetFinding(
+                    subject=subject,
+                    code="queue.blocked",
+                    text=f"{subject} has a job that has waited {age(waited)} for {reason}",
+                    detail=f"waiting for {reason}",
+                    is_lower_bound=True,
+                    since=scope.seen.at - waited,
+                    advice=_CHECK_BLOCKER if reason.blocker else "",
+                    blocker=reason.blocker,
+                )
+            )
+    return found
+
+
+def _check_dead(subject: Subject, deaths: list[Death], count: int) -> FleetFinding:
+    found = FleetFinding(
+        subject=subject,
+        code="queue.dead",
+        severity="info",
+        text=f"{subject} has {some(count, 'dead job')}",
+        count=count,
+        commands=(f"dead list {subject.operand}",),
+    )
+    if not deaths:
+        return found  # They have been redriven or deleted meanwhile.
+    example = commonest(deaths)
+    return evolve(
+        found,
+        text=f"{found.text} ({example.error})" if example.error else found.text,
+        last_at=max(deaths).at,
+        detail=example.error,
+        example_id=example.job_id,
+    )
+
+
+def _check_claim(
+    scope: Scope, subject: Subject, job: Job, causes: Causes
+) -> Iterator[FleetFinding]:
+    """Report a queue's claim that expires first, if it has expired or its worker is gone."""
+    queue, now, until = scope.queues[job.queue], scope.seen.at, job.claim_expires_at or 0
+    seen = [each.seen_at for each in causes.servers or () if each.id == job.worker_id]
+    reports = causes.servers is not None and is_own_worker_id(job.worker_id or "")
+    is_lost = reports and now - max(seen, default=0) > SILENT_S
+    detail = f"job {job.id} was claimed by worker {job.worker_id!r}"
+    if is_lost:
+        detail += ", which no longer reports: it has died, or a job blocks its event loop"
+    if queue.stats.lapsed and until < now and not queue.paused:
+        claims = some(queue.stats.lapsed, "expired claim")
+        yield FleetFinding(
+            subject=subject,
+            code="queue.lapsed",
+            text=f"{subject} has {claims} that no worker has taken over: {detail}",
+            detail=detail,
+            count=queue.stats.lapsed,
+            since=until,
+            advice="check its workers",
+            example_id=job.id,
+        )
+    elif is_lost and until >= now and scope.is_old(renewed := until - job.visibility_timeout_s):
+        detail += f"; its claim expires in {age(until - now)}"
+        yield FleetFinding(
+            subject=subject,
+            code="job.orphaned",
+            severity="info",
+            text=f"{subject} waits for a claim to expire: {detail}",
+            detail=detail,
+            is_lower_bound=True,
+            since=renewed,
+            advice="restart that worker if it hangs; the job runs again once its claim has expired",
+            example_id=job.id,
+        )
+
+
+def _check_queue(
+    scope: Scope, name: str, subject: Subject, known: Causes
+) -> Iterator[FleetFinding]:
+    queue, now = scope.queues[name], scope.seen.at
+    causes = known.of(name, is_task=subject.task is not None) if queue.stats.ready else []
+
+    def finding(code: str, count: int, text: str, **more: Any) -> FleetFinding:
+        return FleetFinding(
+            subject=subject,
+            code=f"queue.{code}",
+            severity="info" if code in {"paused", "unserved"} else "warning",
+            text=f"{subject} {text}",
+            count=count,
+            **more,
+        )
+
+    stats, flag = queue.stats, "--outbox " if queue.kind == "outbox" else ""
+    ready = some(stats.ready, "ready job")
+    waited = stats.oldest_ready_age_s or 0
+    is_late = not queue.paused and waited > scope.max_age
+    if queue.paused:
+        resume = tuple(f"resume {flag}{operand(name)}" for name in queue.paused_by or [queue.name])
+        pending = stats.ready + stats.delayed + stats.lapsed
+        text = f"is paused with {ready}"
+        yield finding("paused", pending, text, commands=resume, is_minor=not pending)
+    for cause in causes:
+        if cause.kind == "no_worker":
+            text, is_minor = f"has {ready} and no live worker", is_late or queue.paused
+            yield finding("unserved", stats.ready, text, advice=cause.advice, is_minor=is_minor)
+        elif cause.kind == "unreported" and known.servers is not None and not stats.processing:
+            advice = "start one, unless a worker of an older release or your own loop serves it"
+            text = f"has {ready} and no live worker that reports itself"
+            yield finding("unserved", stats.ready, text, advice=advice, is_minor=True)
+    if is_late and causes:
+        cause = causes[0]
+        why = cause.text
+        if ahead := known.in_slots(name, cause):
+            why += f"; running now: {ahead}"
+        text = f"has a job that has been ready for {age(waited)} and waits for {why}"
+        detail, since = f"waiting for {why}", now - waited
+        yield finding("waiting", stats.ready, text, advice=cause.advice, detail=detail, since=since)
+    if stats.expired:
+        sweep = f"sweep {flag}{shlex.quote(queue.name) if flag else operand(queue.name)}"
+        text = f"has {some(stats.expired, 'expired job')}"
+        yield finding("expired", stats.expired, text, commands=(sweep,))

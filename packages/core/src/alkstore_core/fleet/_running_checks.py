@@ -1,0 +1,93 @@
+"""Find the running jobs that may hang, according to their workers' reports."""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._display.formatting import age, run_time, some
+from alkstore_core._state.frameworks import call_in
+from alkstore_core._state.started import read_started
+from alkstore_core._state.statistics.minutes import KEEP_S, shared_name
+from alkstore_core._state.statistics.run_times import read_run_times
+from alkstore_core.fleet._findings import FleetFinding
+from alkstore_core.support.stored_names import WORKER_PREFIX
+
+if TYPE_CHECKING:
+    from alkstore_core.fleet._findings import Subject
+    from alkstore_core.fleet._scope import Scope
+
+USUAL_PERCENTILE: Final = 95
+SLOW_FACTOR: Final = 3
+"""A job is slow if it makes no progress for this many times the usual time of its task."""
+PROGRESS_LAG_S: Final = 7
+"""How much later than reported a job's last progress can have been."""
+
+
+class _Quiet(NamedTuple):
+    """A running job that has made no progress since a time."""
+
+    since: int
+    id: int
+    queue: str
+    started_at: int
+    worker: str
+
+
+async def check_running(scope: Scope) -> list[FleetFinding]:
+    """Report, for each task, the job that has been without progress for longest."""
+    if not (quiet := await _read_quiet(scope)):
+        return []
+    now, slow = scope.seen.at, {}
+    times = await read_run_times(scope.records, now - KEEP_S, now)
+    usual = {name: times[name].percentile(USUAL_PERCENTILE) for name in quiet}
+    for name, jobs in quiet.items():
+        if late := [each for each in jobs if now - each.since > SLOW_FACTOR * (usual[name] or 0)]:
+            slow[name] = late
+    subjects = await scope.subjects(slow)
+    return [_slow(subjects[name], jobs, usual[name], now) for name, jobs in slow.items()]
+
+
+async def _read_quiet(scope: Scope) -> dict[str, list[_Quiet]]:
+    """Return the jobs without progress for `max_age`, by the name that their run times have."""
+    jobs, has_shared = [], False
+    async for stored in scope.records.scan(WORKER_PREFIX):
+        report = json.loads(stored.value)
+        if "progress" not in report:
+            continue  # An older worker does not say which of its jobs make progress.
+        has_shared |= any(loop.get("shared_tasks") for loop in report["loops"])
+        for queue, job_id, _, started_at in report["jobs"]:
+            progress = report["progress"].get(str(job_id), 0)
+            if scope.is_old(started_at + progress + PROGRESS_LAG_S):
+                worker = f"process {report['pid']} on {report['host']!r}"
+                jobs.append(_Quiet(started_at + progress, job_id, queue, started_at, worker))
+    started = await read_started(scope.records) if jobs and has_shared else {}
+    found = defaultdict(list)
+    for each in jobs:
+        call = call_in(started[each.id].payload) if each.id in started else None
+        found[shared_name(each.queue, call.task) if call else each.queue].append(each)
+    return found
+
+
+def _slow(subject: Subject, jobs: list[_Quiet], usual: float | None, now: int) -> FleetFinding:
+    job = min(jobs)
+    detail = f"job {job.id} has run for {age(now - job.started_at)} in {job.worker}"
+    detail += f", without progress for {age(now - job.since)}" if job.since > job.started_at else ""
+    if usual is None:
+        detail += "; no attempt has ended in the last day"
+    else:
+        detail += f"; most attempts end within {run_time(usual)}"
+    more = f" (and {some(len(jobs) - 1, 'more job')} like it)" if len(jobs) > 1 else ""
+    return FleetFinding(
+        subject=subject,
+        code="job.slow",
+        severity="info",
+        text=f"{subject} may hang: {detail}{more}",
+        detail=detail,
+        count=len(jobs),
+        since=job.since,
+        advice="if it hangs, cancel it, and restart its worker if it still runs",
+        commands=(f"cancel {subject.operand} {job.id}",),
+        example_id=job.id,
+    )
