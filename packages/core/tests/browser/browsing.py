@@ -85,6 +85,8 @@ async def fill(store):
     await store.queue("late").enqueue(1, EnqueueOpts(delay=999))
     await store.queue("a-name-without-any-space-" * 8).enqueue({"text": "x" * 500})
     await store.outbox("hooks").enqueue(1)
+    await store.queue("late").enqueue(2)
+    await (await store.queue("late").claim_one("worker-1")).retry("unreachable-host-" * 9, 999)
     await store.stream("orders").publish_many([{"text": "y" * 500}] * 5)
     await store.stream("orders").save_offset("billing", 2)
     await store.try_lock("import", "host-1", 600)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Final, Self
 
-from attrs import evolve, field, frozen
+from attrs import define, evolve, field, frozen
 
 from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.flows import layout
@@ -35,7 +35,7 @@ from alkstore_core.support.quoting import quoted
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Sequence
+    from collections.abc import Awaitable, Callable, Collection, Sequence
 
     from alkstore_core._state.status import Cancelled
     from alkstore_core._store.records import Records
@@ -64,6 +64,19 @@ class BulkResult:
     """The jobs that had changed by their turn, or could not run again."""
     running: int = field(default=0, eq=False)
     """How many cancelled jobs in `done` may still run on a worker, or have children that may."""
+
+
+@define
+class _Tally:
+    """Counts the jobs that have had their turn, and reports each new total."""
+
+    report: Callable[[int], Awaitable[None]] | None
+    handled: int = 0
+
+    async def add(self, count: int) -> None:
+        self.handled += count
+        if self.report and count:
+            await self.report(self.handled)
 
 
 @frozen
@@ -159,8 +172,12 @@ class Plan:
         return [Pick(each.id, each.ref, each.queue) for each in self._targets[:count]]
 
     @commits_in_steps
-    async def apply(self) -> BulkResult:
-        """Act on each job, committing in small batches."""
+    async def apply(self, report: Callable[[int], Awaitable[None]] | None = None) -> BulkResult:
+        """Act on each job, committing in small batches.
+
+        `report` is called with the number of jobs that have had their turn, whenever that grows.
+        """
+        advance = _Tally(report).add
         # New jobs must keep the order of their groups. Cancelling starts with the newest instead,
         # because cancelling the first job of a group lets the next one start.
         targets = self._targets if self._action == "cancel" else self._targets[::-1]
@@ -174,19 +191,23 @@ class Plan:
                     done += await reruns.many({t.ref: t.id for t in batch if not t.is_message})
                     for target in (each for each in batch if each.is_message):
                         done += bool(await self._change(records, target))
+                    await advance(len(batch))
             elif self._action in {"delete", "delete_dead"}:
                 delete = delete_finished if self._action == "delete" else delete_dead
                 async for some in records.paced(batches):
                     done += await delete(records, some)
+                    await advance(len(some))
             else:
                 pacer = records.runtime.pacer()
                 for batch in batches:
                     async with pacer:
                         others = await self._cancel_together(records, batch, together)
+                    await advance(len(batch) - len(others))
                     async for target in pacer.each(others):
                         changed = await self._change(records, target)
                         done += bool(changed)
                         running += changed == "requested"
+                        await advance(1)
         except BaseException as error:
             done += together.done
             error.add_note(f"The {self._action} had been done for {done} of {self.count} jobs.")
@@ -216,7 +237,7 @@ class Plan:
         return [
             job
             for job in jobs
-            if ref_of(job) in waiting
+            if job.id in waiting
             or (standing := job.standing(now)) in self._states
             or TASK_STATES.get(standing, "pending") in self._states
         ]

@@ -19,7 +19,10 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._filter import JobFilter
     from alkstore_core.fleet._summaries import JobSummary
 
-COUNTED: Final = ("pending", "suspended", "held", "running", "succeeded", "dead", "cancelled")
+COUNTED: Final = (
+    *("pending", "retrying", "suspended", "held"),
+    *("running", "succeeded", "dead", "cancelled"),
+)
 MOST: Final = 1000
 STATE_S: Final = 0.015
 """The seconds that the count of one state may take after its first step."""

@@ -31,8 +31,9 @@ Moment: TypeAlias = float | datetime | timedelta
 
 STATES: Final = ("pending", "running", "succeeded", "failed", "cancelled")
 """The values of `JobSummary.state`."""
-_PARTS: Final = dict.fromkeys(("ready", "delayed", "lapsed", "held", "suspended"), "pending") | {
-    "expired": "failed"
+_PARTS: Final = {
+    **dict.fromkeys(("ready", "delayed", "lapsed", "held", "suspended", "retrying"), "pending"),
+    "expired": "failed",
 }
 """The kinds of wait and values of `Job.standing` that are part of a state, each with that state."""
 _SPELLINGS: Final = {
@@ -172,8 +173,9 @@ class JobFilter:
     """One or more of `pending`, `running`, `succeeded`, `dead` (or `failed`) and `cancelled`.
 
     `ready`, `delayed` and `claim expired` are parts of `pending`, and `expired` is part of `dead`.
-    `held` and `suspended` are parts of `delayed`. A suspended job waits for a signal, a message,
-    its children, a sleep, a lock, a unique key or its group.
+    `retrying`, `held` and `suspended` are parts of `delayed`. A retrying job waits for its next
+    attempt, or that of a step. A suspended job waits for a signal, a message, its children, a
+    sleep, a lock, a unique key or its group.
     """
     arguments: dict[str, Any] = field(default=None, converter=_arguments, hash=False)
     """Values by parameter name, or by a path such as `to.city`. They are compared as JSON."""

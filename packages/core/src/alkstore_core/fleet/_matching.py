@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._codec import accelerated
 from alkstore_core._state.flows.holds import PREFIX, held_among
+from alkstore_core._state.frameworks import task_and_retries
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core._store.records import ref_of
 from alkstore_core.fleet._filter import ShortName, readings
@@ -30,20 +31,29 @@ WAIT_STATES: Final = {
     **dict.fromkeys(("signal", "children", "sleep", "lock", "unique_key", "group"), "suspended"),
     "cancelled_work": "suspended",
     "held": "held",
+    "retry": "retrying",
 }
 """The state by which a filter selects each reason for a wait."""
 
 
 async def waiting_among(
     records: Records, jobs: Sequence[Job], states: Collection[str], now: int
-) -> set[str]:
-    """Return the refs of the jobs whose wait puts them in one of `states`."""
-    if "suspended" not in states:
-        return await held_among(records, jobs if "held" in states else (), now)
-    refs = (ref_of(job) for job in jobs if job.standing(now) == "delayed")
-    located = await locate_waits(records, filter(None, refs))
+) -> set[int]:
+    """Return the ids of the jobs whose wait puts them in one of `states`."""
+    if {"suspended", "retrying"}.isdisjoint(states):
+        held = await held_among(records, jobs if "held" in states else (), now)
+        return {job.id for job in jobs if ref_of(job) in held}
+    delayed = [job for job in jobs if job.standing(now) == "delayed"]
+    located = await locate_waits(records, filter(None, map(ref_of, delayed)))
     waits = await read_waits(records, located.values(), now)
-    return {ref for ref, wait in waits.items() if WAIT_STATES.get(wait.reason) in states}
+
+    def state(job: Job) -> str | None:
+        if wait := waits.get(ref_of(job)):
+            return WAIT_STATES.get(wait.reason)
+        is_retry = (job.attempts and job.last_error) or (task_and_retries(job.payload) or (0, 0))[1]
+        return "retrying" if is_retry else None
+
+    return {job.id for job in delayed if state(job) in states}
 
 
 class Matcher:

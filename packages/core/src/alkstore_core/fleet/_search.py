@@ -255,7 +255,7 @@ class Search:
             matches = self._matches(summary := summarize_finished(row))
         return Found(Cursor(0, _END), summary, row) if matches else None
 
-    async def _waiting(self, jobs: Sequence[Job]) -> set[str]:
+    async def _waiting(self, jobs: Sequence[Job]) -> set[int]:
         return await waiting_among(self._records, jobs, self._wanted.state, self._now)
 
     async def _retried(self, jobs: Sequence[Job]) -> set[int]:
@@ -292,7 +292,7 @@ class Search:
             summary = summarize(job, *self._home(job.queue), self._now)
             if summary.task_id and (self._wanted.arguments or self._wanted.text):
                 framework_of(job.payload)  # Raises if the arguments cannot be read.
-            standing, waits = job.standing(self._now), summary.ref in waiting
+            standing, waits = job.standing(self._now), job.id in waiting
             if self._matches(summary, standing, has_run=job.id in retried, waits=waits):
                 # Times can disagree with ids, as after a clock change. Positions must never rise.
                 position = min(position, Position(job.created_at, job.id))

@@ -34,6 +34,7 @@ ORDERS: Final = {
     "queue": "queue",
     "workers": "workers",
     "backlog": "backlog",
+    "retrying": "retrying",
     "dead": "stats.dead",
     "succeeded": "succeeded",
     "failure-rate": "failure_rate",

@@ -1,4 +1,4 @@
-"""Group a queue's dead jobs by the first line of their error."""
+"""Group a queue's dead jobs, or its retries, by the first line of their error."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
+from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.raised import raised_pages
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._dead_errors import dead_errors
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Collection, Sequence
 
     from alkstore_core.store import Store
+    from alkstore_core.values import Job
 
 MAX_JOBS: Final = 250_000
 """Grouping stops after this many dead jobs of one queue."""
@@ -43,12 +45,15 @@ _STATUSES: Final = {b"%d" % status for status in (*HTTPStatus, 499, *range(520, 
 _VARIABLE: Final = re.compile(rb"\b(?:[0a-fA-F]{8}-[0a-fA-F-]*|[A-Za-z_]*+0\w*)")
 
 _Row = tuple[int, str, str, str, int]
-"""A job's id, first error line, ref if it is kept, task if it is Celery's, and time of death."""
+"""A job's id, first error line, ref if it is kept, task if it is Celery's, and time of death.
+
+A live job has the time at which it was enqueued instead.
+"""
 
 
 @frozen(kw_only=True)
 class ErrorGroup:
-    """Dead jobs that have the same error.
+    """Jobs that have the same error.
 
     Celery's tasks share a queue, so their messages and kept failures are also grouped by `task`.
 
@@ -149,20 +154,37 @@ async def _batches(store: Store, queue: str, after: int) -> AsyncIterator[list[_
 
 async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
     """Group a queue's dead jobs by error, and return the groups, largest first."""
-    patterns = _Patterns()
-    found: dict[tuple[str, str], list[_Row]] = defaultdict(list)
-    total = 0
+    found: list[_Row] = []
     async for rows in _batches(store, queue, 0):
-        for row in rows:
-            found[patterns.of(row[1]), row[3]].append(row)
-        total += len(rows)
-        if total >= MAX_JOBS:
+        found += rows
+        if len(found) >= MAX_JOBS:
             break
     # This takes seconds for `MAX_JOBS`, and the event loop may be an application's.
-    return await asyncio.to_thread(_groups, patterns, found)
+    return await asyncio.to_thread(_groups, found)
 
 
-def _groups(patterns: _Patterns, found: dict[tuple[str, str], list[_Row]]) -> list[ErrorGroup]:
+def retry_groups(jobs: Sequence[Job]) -> list[ErrorGroup]:
+    """Group live jobs of one queue by error, and return the groups, largest first."""
+    return _groups([*map(_live_row, jobs)])
+
+
+def retry_members(jobs: Sequence[Job], key: str) -> list[Job]:
+    """Return the live jobs that are in a group."""
+    ids = {row[0] for row in _in_group(_Patterns(), [*map(_live_row, jobs)], key)}
+    return [job for job in jobs if job.id in ids]
+
+
+def _live_row(job: Job) -> _Row:
+    call = call_in(job.payload)
+    error = job.last_error or (call.error if call else None)
+    return job.id, _first_line(error), "", call.task if call else "", job.created_at
+
+
+def _groups(all_rows: Sequence[_Row]) -> list[ErrorGroup]:
+    patterns = _Patterns()
+    found: dict[tuple[str, str], list[_Row]] = defaultdict(list)
+    for row in all_rows:
+        found[patterns.of(row[1]), row[3]].append(row)
     groups = []
     for (pattern, task), rows in found.items():
         lines = {row[1] for row in rows}
@@ -201,20 +223,21 @@ async def members(
     died_by: int | None = None,
 ) -> list[tuple[int, str]]:
     """Return the ids of the dead jobs in a group, in order, each with its ref if it is kept."""
-    patterns, digest = _Patterns(), key[1:].partition("-")[0]
-    codes = {int(n) for n in re.findall("-([0-9]{1,3})", key)}
+    patterns = _Patterns()
     ids: list[tuple[int, str]] = []
     async for rows in _batches(store, queue, after):
-        groups = [
-            (patterns.of(line, codes) if key.startswith("p") else line, task)
-            for _, line, _, task, _ in rows
-        ]
-        wanted = {group for group in set(groups) if _digest(*group) == digest}
-        ids += [
-            (row[0], row[2])
-            for row, group in zip(rows, groups, strict=True)
-            if group in wanted and (died_by is None or row[4] <= died_by)
-        ]
+        found = _in_group(patterns, rows, key)
+        ids += [(row[0], row[2]) for row in found if died_by is None or row[4] <= died_by]
         if len(ids) >= limit:
             break
     return ids[:limit]
+
+
+def _in_group(patterns: _Patterns, rows: Sequence[_Row], key: str) -> list[_Row]:
+    digest, codes = key[1:].partition("-")[0], {int(n) for n in re.findall("-([0-9]{1,3})", key)}
+    groups = [
+        (patterns.of(line, codes) if key.startswith("p") else line, task)
+        for _, line, _, task, _ in rows
+    ]
+    wanted = {group for group in set(groups) if _digest(*group) == digest}
+    return [row for row, group in zip(rows, groups, strict=True) if group in wanted]

@@ -48,6 +48,7 @@ ASSETS: Final = {
     "job.css": "text/css",
     "clicks.js": "text/javascript",
     "live.js": "text/javascript",
+    "progress.js": "text/javascript",
     "selection.js": "text/javascript",
     "times.js": "text/javascript",
     "icon.svg": "image/svg+xml",

@@ -18,13 +18,14 @@ from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, InvalidAr
 from alkstore_core.web._login import LoginPages
 from alkstore_core.web._rendering import ASSETS, HEADERS, Pages
 from alkstore_core.web._views.actions import Actions, PartlyDone
-from alkstore_core.web._views.bulk import AlreadySent, BulkPages
+from alkstore_core.web._views.bulk import BulkPages
 from alkstore_core.web._views.consumers import ConsumerPages
 from alkstore_core.web._views.control import Controls
 from alkstore_core.web._views.conversations import Conversations
 from alkstore_core.web._views.failures import FailurePages
 from alkstore_core.web._views.groups import GroupPages
 from alkstore_core.web._views.jobs import JobPages
+from alkstore_core.web._views.progress import AlreadySent, show_progress
 from alkstore_core.web._views.schedules import SchedulePages
 from alkstore_core.web._views.search import SearchPages
 from alkstore_core.web._views.store import StorePages
@@ -110,6 +111,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
             get("/selection", found.jobs),
             post("/act-on-selection", bulk.act),
             post("/act-on-jobs", bulk.act),
+            get("/progress", partial(show_progress, store)),
             post("/rerun", bulk.rerun),
             post("/signal", conversations.signal),
             post("/send-message", conversations.message),

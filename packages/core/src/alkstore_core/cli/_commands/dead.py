@@ -28,6 +28,7 @@ from alkstore_core.cli._params import (
 from alkstore_core.cli._prompts import ask, mention_absence, mention_failures
 from alkstore_core.cli._render.numbers import iso_time, some
 from alkstore_core.cli._render.output import emit
+from alkstore_core.cli._render.progress import apply_with_progress
 from alkstore_core.fleet import Fleet, JobFilter
 from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._picks import Pick
@@ -258,7 +259,7 @@ async def _delete(
             picks.append(Pick.of(job))
         plan = await Plan.read(Fleet(store), "delete_dead", JobFilter(), picks=picks)
         ask(f"Permanently delete {some(plan.count, 'dead job')} of {name!r}?", yes=yes)
-        deleted = (await plan.apply()).done
+        deleted = (await apply_with_progress(plan)).done
     if as_json:
         emit({"deleted": deleted})
     else:

@@ -22,6 +22,7 @@ from alkstore_core.cli._params import LIMIT, json_option, url_option, yes_option
 from alkstore_core.cli._prompts import ask
 from alkstore_core.cli._render.numbers import iso_time, some
 from alkstore_core.cli._render.output import emit, show
+from alkstore_core.cli._render.progress import apply_with_progress
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import mention_shards, ref_id
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
@@ -74,8 +75,8 @@ def _ref(text: str) -> str:
     "--state",
     multiple=True,
     metavar="STATE",
-    help="pending, suspended, held, running, succeeded, dead or cancelled. Can be repeated. "
-    "waiting means all pending jobs; the status page's Waiting tab is suspended.",
+    help="pending, retrying, suspended, held, running, succeeded, dead or cancelled. Can be "
+    "repeated. waiting means all pending jobs; the status page's Waiting tab is suspended.",
 )
 @click.option(
     "arguments", "--arg", multiple=True, metavar="NAME=VALUE", help="An argument. Can be repeated."
@@ -283,7 +284,7 @@ async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_
         ask(question.format(some(plan.count, "job")), yes=yes)
     else:
         say(f"--{action.replace('_', '-')} applies only to {scope}")
-    result = await plan.apply()
+    result = await apply_with_progress(plan)
     if as_json:
         emit({"action": action, **attrs.asdict(result)})
     else:

@@ -13,6 +13,7 @@ from alkstore_core.cli._errors import say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import json_option, url_option
 from alkstore_core.cli._prompts import mention_failures
+from alkstore_core.cli._render.dashboard import retrying
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.numbers import count
 from alkstore_core.cli._render.output import emit, show
@@ -51,8 +52,8 @@ def tasks(
 
     A task without a live worker is listed while it has jobs, or attempts in the period.
 
-    "backlog" counts the jobs that wait for a worker now. "failures" is the share of attempts that
-    failed, including retries.
+    "backlog" counts the jobs that wait for a worker now, and "retrying" those that wait for another
+    attempt. "failures" is the share of attempts that failed, including retries.
     """
     found, now = run(_read(url, PERIODS[period]))
     listed = arrange(found, text, sort, reverse=reverse)
@@ -60,9 +61,12 @@ def tasks(
         emit({"at": now, "period_s": PERIODS[period], "tasks": [_fields(task) for task in listed]})
     elif listed:
         columns = [Column(title, long=True, wrap=True) for title in ("name", "queue")]
-        numbers = ("workers", "backlog", "dead", "succeeded", "failures", "mean", "p95")
+        numbers = ["workers", "backlog", "dead", "succeeded", "failures", "mean", "p95"]
+        if has_retrying := any(task.retrying for task in listed):
+            numbers.insert(numbers.index("dead"), "retrying")
         columns += [Column(title, right=True) for title in numbers]
-        show(Sheet(f"Tasks in the last {period}", columns, map(_row, listed)))
+        rows = [_row(task, has_retrying=has_retrying) for task in listed]
+        show(Sheet(f"Tasks in the last {period}", columns, rows))
     else:
         say(f"no task matches {quoted(text)}" if found else "no live worker declares a task")
     if any(task.is_partial for task in listed):
@@ -84,7 +88,7 @@ def _fields(task: TaskSummary) -> dict[str, Any]:
     return {**fields, **stats, "backlog": task.backlog, "failure_rate": task.failure_rate}
 
 
-def _row(task: TaskSummary) -> list[str | Text]:
+def _row(task: TaskSummary, *, has_retrying: bool) -> list[str | Text]:
     name = Text(shown(task.name), style="bold")
     if task.paused_by:
         others = "" if task.name in task.paused_by else f": {shown(', '.join(task.paused_by))}"
@@ -94,6 +98,7 @@ def _row(task: TaskSummary) -> list[str | Text]:
         task.queue or "-",
         Text(str(task.workers), "" if task.workers else "yellow"),
         count(task.backlog, "green") + ("+" if task.is_partial else ""),
+        *([retrying(task)] if has_retrying else []),
         count(task.stats.dead, "red") + ("+" if task.is_partial else ""),
         count(task.succeeded),
         Text(percent(task.failure_rate) or "-", "red" if task.failed else "dim"),

@@ -8,8 +8,9 @@ from rich.text import Text
 
 from alkstore_core._display.states import COUNTS
 from alkstore_core._state.flows.holds import COUNTED
+from alkstore_core._state.selection import total
 from alkstore_core.cli._render.escaping import shown
-from alkstore_core.cli._render.numbers import age, count, rate, until
+from alkstore_core.cli._render.numbers import age, count, rate, some, until
 from alkstore_core.cli._render.tables import Column, Sheet
 
 if TYPE_CHECKING:
@@ -17,16 +18,18 @@ if TYPE_CHECKING:
 
     from alkstore_core import LockInfo, Schedule
     from alkstore_core.cli._snapshots import Rates, Snapshot
+    from alkstore_core.fleet import TaskSummary
     from alkstore_core.overview import QueueOverview, StreamOverview
 
 LAST_RUN: Final = Column("last run", long=True, wrap=True)
 _NAME: Final = Column("name", long=True, wrap=True)
+NAMED_IDLE: Final = 3
 
 
-def board(snapshot: Snapshot, rates: Rates | None) -> Iterator[Sheet]:
-    """Yield a table for each kind of object that the snapshot contains."""
+def board(snapshot: Snapshot, rates: Rates | None) -> Iterator[Sheet | Text]:
+    """Yield a table for each kind of object that the snapshot contains. Idle tasks share a line."""
     seen = snapshot.seen
-    queues = [queue for queue in seen.queues if queue.kind == "queue"]
+    queues = [queue for queue in seen.queues if queue.kind == "queue" and not _is_idle(queue)]
     outboxes = [queue for queue in seen.queues if queue.kind == "outbox"]
     if seen.named_queues:
         yield _queues(snapshot, "Named queues", seen.named_queues, rates and rates.named())
@@ -34,6 +37,10 @@ def board(snapshot: Snapshot, rates: Rates | None) -> Iterator[Sheet]:
         yield _queues(
             snapshot, "Tasks and queues" if snapshot.has_tasks else "Queues", queues, rates
         )
+    if idle := [queue.name for queue in seen.queues if queue.kind == "queue" and _is_idle(queue)]:
+        names, more = shown(", ".join(idle[:NAMED_IDLE])), len(idle) - NAMED_IDLE
+        rest = f" and {more:,} more; `alkstore tasks` lists them" if more > 0 else ""
+        yield Text(f"{some(len(idle), 'idle task')}: {names}{rest}", style="dim")
     if outboxes:
         yield _queues(snapshot, "Outboxes", outboxes, rates)
     if seen.streams:
@@ -99,6 +106,8 @@ def _queues(
     names = [*COUNTS.values(), "oldest"]
     if has_held := any(map(snapshot.held, queues)):
         names.insert(names.index("delayed") + 1, "held")
+    if has_retrying := any(queue.retrying for queue in queues):
+        names.insert(names.index("delayed") + 1, "retrying")
     columns += [Column(name, right=True) for name in names]
     if rates is not None:
         columns += [Column("backlog/s", right=True), Column("dead/s", right=True)]
@@ -109,7 +118,8 @@ def _queues(
         row = [
             _name(queue.name).append(_pause(queue), "yellow"),
             count(stats.ready, "green"),
-            count(stats.delayed - held),
+            count(max(stats.delayed - held - queue.retrying, 0)),
+            *([retrying(queue)] if has_retrying else []),
             *([count(held, "yellow").append(more)] if has_held else []),
             count(stats.processing),
             count(stats.lapsed, "yellow"),
@@ -121,6 +131,15 @@ def _queues(
             row += [rate(rates.backlog(queue)), rate(rates.dead(queue))]
         rows.append(row)
     return Sheet(title, columns, rows)
+
+
+def retrying(counted: QueueOverview | TaskSummary) -> Text:
+    """Return the cell that counts the retrying jobs of a queue or task."""
+    return count(counted.retrying, "yellow").append("+" if counted.is_retrying_partial else "")
+
+
+def _is_idle(queue: QueueOverview) -> bool:
+    return queue.stats == total(()) and not queue.paused_by
 
 
 def _pause(queue: QueueOverview) -> str:

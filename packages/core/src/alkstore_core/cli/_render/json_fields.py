@@ -89,6 +89,7 @@ def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
 def _queue_fields(snapshot: Snapshot, queue: QueueOverview, rates: Rates | None) -> dict[str, Any]:
     fields = {"name": queue.name, "kind": queue.kind, **attrs.asdict(queue.stats)}
     fields.update(held=snapshot.held(queue), paused=queue.paused, paused_by=list(queue.paused_by))
+    fields.update(retrying=queue.retrying, is_retrying_partial=queue.is_retrying_partial)
     if queue.parts:
         fields["parts"] = [_queue_fields(snapshot, part, None) for part in queue.parts]
     if rates is not None:

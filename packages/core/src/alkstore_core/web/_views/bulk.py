@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from starlette.datastructures import QueryParams
@@ -9,14 +10,13 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._display.states import state_label
 from alkstore_core._job_records.ids import digest
-from alkstore_core._store.records import OptionalRecords, Records, record, segment
+from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
 from alkstore_core.fleet import Fleet, SearchTimeout
 from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.fleet._search import resolved
 from alkstore_core.fleet._targets import Action, Bound
-from alkstore_core.support.stored_names import USED_FORM_PREFIX
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._job_filters import asked_fields, job_filter
@@ -24,6 +24,7 @@ from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.actions import PartlyDone
 from alkstore_core.web._views.jobs import PAGE
+from alkstore_core.web._views.progress import Progress, use_once
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -33,7 +34,6 @@ if TYPE_CHECKING:
 
     from alkstore_core.store import Store
     from alkstore_core.web._access import Access, Visit
-    from alkstore_core.web._params import Form
     from alkstore_core.web._rendering import Pages
 
 ACTIONS: Final[dict[Action, str]] = {
@@ -49,12 +49,7 @@ COUNT_S: Final = 10.0
 MOST_IDS: Final = 3000
 """The most ids that are sure to fit in a form."""
 _ADVICE: Final = "Nothing was changed. Go back and reload to count again."
-_FORM_TTL: Final = 7 * 86_400
 _SELECTION: Final = ("selected", "pick", "source")
-
-
-class AlreadySent(Exception):  # noqa: N818 - it describes an outcome for the user.
-    """A form has arrived for the second time."""
 
 
 class BulkPages:
@@ -112,9 +107,9 @@ class BulkPages:
         action, wanted = _action(query), job_filter(asked_fields(query))
         confirmed = reading.required("count", query.get("count"))
         bound = asked_bound(query, ids := reading.field(form, "ids"))
-        await use_once(self._store, form)
+        progress = await use_once(self._store, form)
         plan = await Plan.read(self._fleet, action, wanted, bound=bound, picks=_picks(query))
-        outcome = await apply_confirmed(plan, action, confirmed, ids)
+        outcome = await apply_confirmed(plan, action, confirmed, ids, progress)
         return see_other(self._back(query, self._access.sign(outcome)))
 
     async def rerun(self, request: Request, visit: Visit) -> Response:
@@ -133,22 +128,16 @@ class BulkPages:
         return url("jobs", **asked_fields(QueryParams(query.get("back", query))), done=done)
 
 
-async def use_once(store: Store, form: Form) -> None:
-    """Reject a form that was sent before, so that a double click does not rerun jobs twice."""
-    if once := reading.field(form, "once"):
-        used = record(USED_FORM_PREFIX + segment(once), None, _FORM_TTL)
-        if not await OptionalRecords(store).replace(None, used):
-            raise AlreadySent
-
-
-async def apply_confirmed(plan: Plan, action: Action, confirmed: int, ids: str | None) -> str:
+async def apply_confirmed(
+    plan: Plan, action: Action, confirmed: int, ids: str | None, progress: Progress
+) -> str:
     """Apply a plan unless it goes beyond the confirmed count and ids, and return the outcome."""
     if plan.count > confirmed:
         raise HTTPException(409, f"More jobs match now than were counted. {_ADVICE}")
     if action == "delete_dead":
         check_digest(ids, plan.bound.ids or ())
     try:
-        result = await plan.apply()
+        result = await plan.apply(partial(progress.report, plan.count))
     except AlkstoreError as error:
         if notes := " ".join(getattr(error, "__notes__", ())):
             raise PartlyDone(f"{notes} Then it failed: {error}") from error

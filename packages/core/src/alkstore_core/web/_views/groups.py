@@ -25,9 +25,9 @@ from alkstore_core.web._views.bulk import (
     asked_bound,
     check_digest,
     ids_field,
-    use_once,
 )
 from alkstore_core.web._views.jobs import PAGE
+from alkstore_core.web._views.progress import use_once
 
 if TYPE_CHECKING:
     from starlette.requests import Request
@@ -75,7 +75,7 @@ class GroupPages:
         source = reading.asked_source(self._store, query)
         bound = asked_bound(query, listed := reading.field(form, "ids"))
         ids = [(p.id, p.ref) for p in await self._members(query) if bound.covers(p.id, 0)]
-        await use_once(self._store, form)
+        progress = await use_once(self._store, form)
         if listed is not None:  # The forms of release 0.6 have no ids.
             check_digest(listed, {job_id for job_id, _ in ids})
         count, chords = 0, set[int]()
@@ -92,6 +92,7 @@ class GroupPages:
                     ) from result
                 if isinstance(result, BaseException):
                     raise result
+            await progress.report(len(ids), start + len(batch))
         skipped = max(len(bound.ids or ()), len(ids)) - count
         done = self._access.sign(f"redriven:{count}:{skipped}:0:{len(chords)}")
         return see_other(_back(query, done))
@@ -102,7 +103,7 @@ class GroupPages:
         confirmed = reading.required("count", query.get("count"))
         bound = asked_bound(query, ids := reading.field(form, "ids"))
         picks = [pick for pick in await self._members(query) if bound.covers(pick.id, 0)]
-        await use_once(self._store, form)
+        progress = await use_once(self._store, form)
         plan = await Plan.read(
             self._fleet,
             "delete_dead",
@@ -111,7 +112,7 @@ class GroupPages:
             # Each pick takes a query, whereas a search reads the queue's dead jobs in batches.
             picks=picks if len(picks) <= BATCH else None,
         )
-        outcome = await apply_confirmed(plan, "delete_dead", confirmed, ids)
+        outcome = await apply_confirmed(plan, "delete_dead", confirmed, ids, progress)
         return see_other(_back(query, self._access.sign(outcome)))
 
     async def _members(self, query: QueryParams) -> list[Pick]:

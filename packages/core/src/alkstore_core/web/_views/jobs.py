@@ -11,6 +11,7 @@ from alkstore_core._state.chains import later_job
 from alkstore_core._state.flows.holds import list_held
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.messages import Activity, dead_job, uncounted_failures
+from alkstore_core._state.queue_counts import QueueCounts, read_counts
 from alkstore_core._state.selection import Selection, total
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records
@@ -33,7 +34,6 @@ if TYPE_CHECKING:
     from alkstore_core._runtime.singleflight import SingleFlight
     from alkstore_core.fleet import JobDetails
     from alkstore_core.store import Store
-    from alkstore_core.values import QueueStats
     from alkstore_core.web._access import Visit
     from alkstore_core.web._params import Source
     from alkstore_core.web._rendering import Pages
@@ -75,10 +75,10 @@ class JobPages:
         paused = None
         if await Records(self._store).are_supported():
             paused = await Fleet(self._store).paused()
-        stats = total(counts.values())
-        delayed = [name for name, each in counts.items() if each.delayed]
+        stats = total([each.stats for each in counts.values()])
+        delayed = [name for name, each in counts.items() if each.stats.delayed]
         held = await list_held(OptionalRecords(self._store), delayed)
-        if len(counts) > 1 and counts[selection.name] == total(()):
+        if len(counts) > 1 and counts[selection.name].stats == total(()):
             counts = {name: each for name, each in counts.items() if name != selection.name}
         now = await self._store.now()
         return self._pages.page(
@@ -191,9 +191,11 @@ class JobPages:
         )
 
 
-async def _counts(selection: Selection) -> dict[str, QueueStats]:
+async def _counts(selection: Selection) -> dict[str, QueueCounts]:
     activity = await Activity.read(selection.store, brief=True)
-    return {source.name: await activity.stats(source) for source in selection.sources}
+    names = [source.name for source in selection.sources]
+    counts = await read_counts(await TaskNames.read(selection.store), activity, names)
+    return {name: counts[name] for name in names}
 
 
 async def _task_of(store: Store, details: JobDetails, now: int) -> str | None:
