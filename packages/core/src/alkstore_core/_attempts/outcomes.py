@@ -62,18 +62,20 @@ SETTLED: Final = Ending(outcome=Outcome.SETTLED)
 class Setback(NamedTuple):
     """A failure or snooze of a job or a step, or the success of a step that had failed."""
 
-    kind: Literal["failed", "snoozed", "recovered"]
+    kind: Literal["failed", "snoozed", "postponed", "recovered"]
     text: str = ""
-    """The error, or what has snoozed."""
+    """The error, or the name of the step that has snoozed."""
+    record: str = ""
+    """The key of the record in which the error is stored."""
     is_requested: bool = False
     """Whether the function asked for a retry without having caught an error."""
     delay: int = 0
 
 
-def failure_of(error: BaseException | None, text: str) -> Setback:
+def failure_of(error: BaseException | None, text: str, record: str) -> Setback:
     """Describe a failed attempt. A bare `Retry` may only poll for something."""
     is_bare = error is not None and error.__cause__ is None and error.__context__ is None
-    return Setback("failed", text, is_bare and issubclass(type(error), Retry))
+    return Setback("failed", text, record, is_bare and issubclass(type(error), Retry))
 
 
 class Attempt(NamedTuple):

@@ -10,7 +10,14 @@ from alkstore_core._state.flows.releasing import locate
 from alkstore_core._state.raised import RECENT_S
 from alkstore_core._state.statistics.history import Totals, read_series
 from alkstore_core._state.statistics.minutes import MINUTE, is_shared, queue_and_task
-from alkstore_core._state.statistics.setbacks import KEEP_S, RECOVERED, Failures, read_setbacks
+from alkstore_core._state.statistics.setbacks import (
+    KEEP_S,
+    RECOVERED,
+    Failures,
+    first_line,
+    read_examples,
+    read_setbacks,
+)
 from alkstore_core.fleet._findings import FleetFinding
 from alkstore_core.support.names import backing_queue
 
@@ -42,17 +49,20 @@ class _Spell(NamedTuple):
 async def check_setbacks(scope: Scope) -> list[FleetFinding]:
     """Report the tasks, queues and outboxes whose jobs keep failing or snoozing."""
     failures, snoozes = await read_setbacks(scope.records)
-    failing = await _check_failing(scope, failures)
+    errors = await read_examples(scope.records, failures.values())
+    failing = await _check_failing(scope, failures, errors)
     named = {_stored_queue(each.subject) for each in failing}
     many = [n for n, q in scope.queues.items() if q.retrying >= MANY_RETRIES and n not in named]
     retrying = [
-        _retrying(subject, scope.queues[name].retrying, failures.get(name))
+        _retrying(subject, scope.queues[name], errors.get(name, ""))
         for name, subject in (await scope.subjects(many)).items()
     ]
     return failing + retrying + await _check_snoozes(scope, snoozes)
 
 
-async def _check_failing(scope: Scope, failures: Mapping[str, Failures]) -> list[FleetFinding]:
+async def _check_failing(
+    scope: Scope, failures: Mapping[str, Failures], errors: Mapping[str, str]
+) -> list[FleetFinding]:
     # Supervisors and older workers count failures without describing them.
     split = {queue_and_task(name)[0] for name in failures if is_shared(name)}
     counted = [
@@ -67,8 +77,8 @@ async def _check_failing(scope: Scope, failures: Mapping[str, Failures]) -> list
         if spell := _find_spell(minutes, queue.stats.processing if queue else 0):
             latest = _latest(name, spell, failures.get(name), now)
             if _goes_on(latest, queue, now):
-                retrying = queue.retrying if queue and not is_shared(name) else 0
-                found.append(_failing(scope, subject, spell, latest, retrying))
+                own = None if is_shared(name) else queue
+                found.append(_failing(scope, subject, spell, latest, own, errors.get(name, "")))
     return found
 
 
@@ -101,8 +111,9 @@ def _latest(name: str, spell: _Spell, reported: Failures | None, now: int) -> Fa
         successes=0,
         is_final=True,
         is_requested=False,
-        error=reported.error if reported else "",
-        error_count=0,
+        pattern="",
+        pattern_count=0,
+        example="",
     )
 
 
@@ -119,38 +130,50 @@ def _goes_on(latest: Failures, queue: QueueOverview | None, now: int) -> bool:
 
 
 def _failing(
-    scope: Scope, subject: Subject, spell: _Spell, latest: Failures, retrying: int
+    scope: Scope,
+    subject: Subject,
+    spell: _Spell,
+    latest: Failures,
+    queue: QueueOverview | None,
+    error: str,
 ) -> FleetFinding:
     since = min(latest.since, spell.first + MINUTE - 1)
     is_certain = latest.at - since >= scope.max_age and not latest.is_requested
     text = f"{subject} has failed in {spell.failed} of its last {spell.attempts} attempts"
     text += f", for {age(scope.seen.at - since)}"
-    text += f", with {some(retrying, 'job')} waiting for a retry" if retrying else ""
+    retrying = queue if queue and queue.retrying else None
+    text += f", with {_retries(retrying)}" if retrying else ""
     return FleetFinding(
         subject=subject,
         code="queue.failing",
         severity="warning" if is_certain else "info",
-        text=f"{text}: {latest.error}" if latest.error else text,
-        detail=latest.error,
-        count=retrying or spell.failed,
+        text=f"{text}: {error}" if error else text,
+        detail=error,
+        count=retrying.retrying if retrying else spell.failed,
+        is_lower_bound=bool(retrying and retrying.is_retrying_partial),
         since=since,
         advice="fix the cause, and until then pause it so that its jobs keep their attempts",
         commands=(f"pause {subject.operand}",),
     )
 
 
-def _retrying(subject: Subject, count: int, latest: Failures | None) -> FleetFinding:
-    text, error = f"{subject} has {count} jobs waiting for a retry", latest.error if latest else ""
-    queue = shlex.quote(_stored_queue(subject))
+def _retries(queue: QueueOverview) -> str:
+    count = f"{'at least ' * queue.is_retrying_partial}{some(queue.retrying, 'job')}"
+    return f"{count} waiting for a retry"
+
+
+def _retrying(subject: Subject, queue: QueueOverview, error: str) -> FleetFinding:
+    text, name = f"{subject} has {_retries(queue)}", shlex.quote(_stored_queue(subject))
     return FleetFinding(
         subject=subject,
         code="queue.retrying",
         severity="info",
         text=f"{text}: {error}" if error else text,
         detail=error,
-        count=count,
+        count=queue.retrying,
+        is_lower_bound=queue.is_retrying_partial,
         advice="once the cause is fixed, use Run now to end their backoff",
-        commands=(f"search --queue {queue} --state retrying --run-now",),
+        commands=(f"search --queue {name} --state retrying --run-now",),
     )
 
 
@@ -170,7 +193,8 @@ async def _check_snoozes(scope: Scope, snoozes: list[Snoozes]) -> list[FleetFind
         each = first[name]
         detail = f"job {each.job_id} has snoozed at least {each.count} times"
         detail += f" in {age(scope.seen.at - each.since)}"
-        detail += f" ({each.reason})" if each.reason else ""
+        if each.is_postponed and (job := jobs.get(each.ref)):
+            detail += f", as its worker cannot run it: {first_line(job.last_error or '')}"
         more = f", and {some(each.jobs - 1, 'more job')} like it" if each.jobs > 1 else ""
         found.append(
             FleetFinding(

@@ -99,7 +99,8 @@ async def test_a_limit_that_cannot_be_reached_is_not_blamed_for_a_wait(store, cl
     ref = await App(store).task(hang, name="t").enqueue()
     await clock.advance(60)
     limits = {"limits": {"t": [[1000, 1], 100]}, "slots": {"t": slots}}
-    report = record("worker/w", {"loops": [{"id": "w", "queues": ["t"], **limits}]}, 45)
+    loops = [{"id": "w", "queues": ["t"], **limits}]
+    report = record("worker/w", {"queues": [], "loops": loops}, 45)
     await (await Records(store).writer()).put_records([report])
     (reason,) = await reasons(store, ref)
     assert (reason.kind, "rate" in reason.text) == (kind, False)

@@ -29,6 +29,11 @@ def failures_of(job: Job) -> str:
     return f"{FAILURE_PREFIX}{job.created_at}/{job.id}/"
 
 
+def error_key(job: Job) -> str:
+    """Return the key of the record of the error of a task's latest attempt."""
+    return keys.job(ref_of(job), f"{ERROR_PART}{job.attempts % KEPT_ERRORS}")
+
+
 def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) -> RecordWrite:
     """Build the record of a failed attempt. For a task's job, it is kept while the job exists."""
     value = {
@@ -38,8 +43,7 @@ def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) 
         "traceback": failure.traceback,
     }
     if ref := ref_of(job):
-        key = keys.job(ref, f"{ERROR_PART}{job.attempts % KEPT_ERRORS}")
-        return record(key, value, task_ttl, ref)
+        return record(error_key(job), value, task_ttl, ref)
     retention = job.dead_letter_retention_s
     ttl = KEEP_S if retention is None else min(max(retention, 3600), KEEP_S)
     return record(f"{failures_of(job)}{job.attempts % KEPT_ERRORS}", value, ttl)

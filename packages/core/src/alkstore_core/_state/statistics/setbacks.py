@@ -1,7 +1,8 @@
 """The record in which a worker says why its attempts fail, and which of its jobs keep snoozing.
 
 The history has only counts. Each worker overwrites its own record, so writers never contend, and
-the record outlives the worker.
+the record outlives the worker. It only refers to the jobs' errors, because deleting a job must
+delete those too.
 """
 
 from __future__ import annotations
@@ -13,8 +14,9 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from attrs import asdict, evolve, fields_dict, frozen
 
+from alkstore_core._job_records.history import READ, TruncatedJson, fields_of
 from alkstore_core._state.statistics.minutes import HOUR
-from alkstore_core._store.records import record
+from alkstore_core._store.records import PAGE, record
 from alkstore_core.support.stored_names import SETBACKS_PREFIX
 
 if TYPE_CHECKING:
@@ -52,8 +54,11 @@ class Failures:
     """False if the last failure is known to be retried."""
     is_requested: bool
     """Whether the function asked for every retry without having caught an error."""
-    error: str
-    error_count: int
+    pattern: str
+    """A digest of the commonest `error_pattern`."""
+    pattern_count: int
+    example: str
+    """The key of the record of such an error, or an empty text."""
 
 
 @frozen(kw_only=True)
@@ -66,8 +71,8 @@ class Snoozes:
     count: int
     since: int
     due: int
-    reason: str
-    """The step that snoozes, or why the worker cannot run the job."""
+    is_postponed: bool
+    """Whether the worker cannot run the job, and has stored why as its last error."""
     jobs: int
     """How many of the queue's jobs keep snoozing."""
 
@@ -94,6 +99,18 @@ async def read_setbacks(records: Records) -> tuple[dict[str, Failures], list[Sno
     return merged, sorted(snoozes, key=lambda each: each.since)
 
 
+async def read_examples(records: Records, failures: Iterable[Failures]) -> dict[str, str]:
+    """Return the first line of the commonest error, by name, if its record still exists."""
+    names = {each.example: each.name for each in failures if each.example}
+    wanted, found = list(names), {}
+    for start in range(0, len(wanted), PAGE):
+        for stored, _ in await records.reader().get_previews(wanted[start : start + PAGE], READ):
+            error = fields_of(stored.value)["error"]
+            text = error.removeprefix('"') if isinstance(error, TruncatedJson) else error
+            found[names[stored.key]] = first_line(text)
+    return found
+
+
 def first_line(error: str) -> str:
     """Return the start of an error, for a finding."""
     return error.lstrip()[:_LINE].partition("\n")[0]
@@ -101,25 +118,18 @@ def first_line(error: str) -> str:
 
 def error_pattern(error: str) -> str:
     """Return what errors have in common if they differ only in numbers and ids."""
-    return _NUMBER_OR_ID.sub("#", error)
-
-
-def commonest_error(counts: Iterable[tuple[str, int]]) -> tuple[str, int]:
-    """Return the last error with the commonest pattern, and how many have that pattern."""
-    totals, examples = Counter[str](), {}
-    for error, count in counts:
-        totals[pattern := error_pattern(error)] += count
-        examples[pattern] = error
-    pattern, total = totals.most_common(1)[0]
-    return examples[pattern], total
+    return _NUMBER_OR_ID.sub("#", first_line(error))
 
 
 def _merged(reports: list[Failures]) -> Failures:
-    reports.sort(key=lambda each: each.at)
-    latest = [each for each in reports if each.at >= reports[-1].at - LATEST_S]
-    error, count = commonest_error((each.error, each.error_count) for each in latest)
+    reports.sort(key=lambda each: each.at, reverse=True)
+    latest = [each for each in reports if each.at >= reports[0].at - LATEST_S]
+    counts = Counter[str]()
+    for each in latest:
+        counts[each.pattern] += each.pattern_count
+    commonest = max(latest, key=lambda each: counts[each.pattern])
     is_requested = all(each.is_requested for each in latest)
-    return evolve(latest[-1], error=error, error_count=count, is_requested=is_requested)
+    return evolve(latest[0], example=commonest.example, is_requested=is_requested)
 
 
 def _decoded(kind: type[T], value: dict[str, Any]) -> T:

@@ -8,9 +8,14 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
 
-from alkstore_core._attempts.exceptions import Held, Parked, Snooze, Unhandled
+from alkstore_core._attempts.exceptions import Held, Parked, Postponed, Snooze, Unhandled
 from alkstore_core._attempts.outcomes import Outcome, Setback, failure_of
-from alkstore_core._state.statistics.failures import KEEP_S, attempt_record, failure_record
+from alkstore_core._state.statistics.failures import (
+    KEEP_S,
+    attempt_record,
+    error_key,
+    failure_record,
+)
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core.support.names import is_queue_of
@@ -140,30 +145,36 @@ class Activity:
         if outcome == "acked":
             self.succeeded(run)
         elif outcome in {Outcome.RETRIED, Outcome.DEAD}:
+            self.run_times[job.queue].count(self.mark() - run.began_at)
             # A job that dies of its step's error has not failed a second time.
             is_counted = bool(failed_steps) and issubclass(type(error), Unhandled)
-            is_dead = outcome == Outcome.DEAD
+            is_dead, key = outcome == Outcome.DEAD, self._keep_error(run, decision, outcome)
             self.totals[job.queue].add(Totals(failed=int(not is_counted), dead=int(is_dead)))
             if not is_counted:
-                setback = failure_of(error, decision.message)
+                setback = failure_of(error, decision.message, key)
                 self.setbacks.failed(job.queue, setback, self.mark(), is_final=is_dead)
-            self.run_times[job.queue].count(self.mark() - run.began_at)
-            failures = self.failures
-            has_room = failures is not None and len(failures) < MAX_FAILURES
-            if failures is None or not has_room:
-                return
-            if decision.failure and not run.ref:
-                write = failure_record(job, decision.failure)
-                failures[write.key] = write
-            elif run.ref and decision.outcome is Outcome.SETTLED and outcome == Outcome.RETRIED:
-                # A middleware has retried the job. Without a record, this would look like a crash.
-                began = job.claimed_at or 0
-                span = began, round(began + self.mark() - run.began_at, 3)
-                write = attempt_record(job, "failed", span, None, KEEP_S)
-                failures[write.key] = write
         elif decision.requested and _is_snooze(error):
-            setback = Setback("snoozed", decision.last_error or "", delay=decision.delay)
-            self.setbacks.snoozed(job, setback, self.mark())
+            kind: Any = "postponed" if issubclass(type(error), Postponed) else "snoozed"
+            self.setbacks.snoozed(job, Setback(kind, delay=decision.delay), self.mark())
+
+    def keep(self, write: RecordWrite) -> str:
+        """Have the reporter write the record of a failure if there is room, and return its key."""
+        if self.failures is None or len(self.failures) >= MAX_FAILURES:
+            return ""
+        self.failures[write.key] = write
+        return write.key
+
+    def _keep_error(self, run: Run, decision: Decision, outcome: Outcome) -> str:
+        """Return the key under which a failed attempt's error is stored, if it is."""
+        job = run.job
+        if decision.failure and not run.ref:
+            return self.keep(failure_record(job, decision.failure))
+        if run.ref and decision.outcome is Outcome.SETTLED and outcome == Outcome.RETRIED:
+            # A middleware has retried the job. Without a record, this would look like a crash.
+            began = job.claimed_at or 0
+            span = began, round(began + self.mark() - run.began_at, 3)
+            self.keep(attempt_record(job, "failed", span, None, KEEP_S))
+        return error_key(job) if run.ref and decision.failure else ""
 
     def _count_steps(self, run: Run, *, is_final: bool) -> int:
         """Count the failed attempts of a run's steps, and return their number."""

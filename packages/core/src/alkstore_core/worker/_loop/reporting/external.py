@@ -18,15 +18,19 @@ from alkstore_core._attempts.outcomes import Setback
 from alkstore_core._job_records.finished import finished_job
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._process.timers import Retrier
+from alkstore_core._state import keys
+from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.raised import index_records
 from alkstore_core._state.started import LOST, ended_record, started_record, take_lost
 from alkstore_core._state.statistics.minutes import shared_name
-from alkstore_core._store.records import OptionalRecords
+from alkstore_core._state.statistics.setbacks import KEEP_S, first_line
+from alkstore_core._store.records import OptionalRecords, record
 from alkstore_core.errors import Closed, NotSupported
+from alkstore_core.headers import is_ref
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
-from alkstore_core.support.stored_names import ACKED_HEADER, ERROR_PART, REF_HEADER
+from alkstore_core.support.stored_names import ACKED_HEADER, ERROR_PART, LAST_ERROR_PART, REF_HEADER
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.worker._loop.reporting.activity import Activity
 from alkstore_core.worker._loop.reporting.reporter import reporting
@@ -178,9 +182,9 @@ class ExternalWorker:
             kept = await self._records.reader().get_finished((ref,), brief=True)
             if ref and not row and all(each.job_id < job.id for each in kept):
                 # Never retry this write without those checks: it could replace the real outcome.
-                lost = self._row(_Ended(job, "failed", began, now, ref, LOST, ""), 0)
+                lost = self._row(end := _Ended(job, "failed", began, now, ref, LOST, ""), 0)
                 await self._keep([lost])
-                self._activity.count(job.queue, lost.task, "failed", None, LOST)
+                self._activity.count(end._replace(task=lost.task), None)
             self._activity.listed[job.id, job.attempts] = job
         self._checked_at = self._store.mark()
 
@@ -229,7 +233,7 @@ class ExternalWorker:
             end = self._ends.popleft()
             if end.began is not None and end.state != "cancelled":
                 seconds = end.at - end.began if end.run_time is None else end.run_time
-                self._activity.count(end.job.queue, end.task, end.state, seconds, end.error)
+                self._activity.count(end, seconds)
             if end.ref and self.retention:
                 self._dropped += len(self._unsaved) == MAX_UNSAVED
                 self._unsaved.append(end)
@@ -263,11 +267,11 @@ class _Activity(Activity):
         self.listed: dict[tuple[int, int], Job] = {}
         self._status, self.shared_tasks = status, sorted(tasks)
 
-    def count(
-        self, queue: str, task: str | None, state: str, seconds: float | None, error: str | None
-    ) -> None:
+    def count(self, end: _Ended, seconds: float | None) -> None:
         """Count an attempt that has succeeded or failed, for its queue and for its task."""
-        for name in (queue, shared_name(queue, task)) if task else (queue,):
+        queue, task, state = end.job.queue, end.task, end.state
+        names = (queue, shared_name(queue, task)) if task else (queue,)
+        for name in names:
             # Create the histogram even without a run time: readers find a task's queues by it.
             totals, times = self.totals[name], self.run_times[name]
             totals.succeeded += state == "succeeded"
@@ -275,9 +279,11 @@ class _Activity(Activity):
             if seconds is not None:
                 times.count(seconds)
         if state == "failed":
-            name = shared_name(queue, task) if task else queue
-            setback = Setback("failed", error or "", is_requested=error is None)
-            self.setbacks.failed(name, setback, self.mark(), is_final=error is not None)
+            error = end.error or "the task has asked for a retry"
+            key = keys.job(_ref_of(end), LAST_ERROR_PART)
+            key = self.keep(record(key, {"error": first_line(error)}, KEEP_S))
+            setback = Setback("failed", error, key, is_requested=end.error is None)
+            self.setbacks.failed(names[-1], setback, self.mark(), is_final=end.error is not None)
 
     def running(self) -> list[Job]:
         return list(self.listed.values())
@@ -292,3 +298,11 @@ class _Activity(Activity):
         busy = slots if len(self.listed) >= slots else None
         own = {"queues": sorted(queues), "busy": busy, "shared_tasks": self.shared_tasks or None}
         return super().describe() | own
+
+
+def _ref_of(end: _Ended) -> str:
+    """Return the ref under which a job is kept, or will be once it no longer retries."""
+    if end.ref:
+        return end.ref
+    name = call.id if (call := call_in(end.job.payload)) else str(end.job.id)
+    return digits if is_ref(digits := name.replace("-", "").lower()) else keys.digest(name)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import Factory, define
 
+from alkstore_core._state import keys
 from alkstore_core._state.statistics.setbacks import (
     KEEP_S,
     LATE_S,
@@ -14,8 +15,7 @@ from alkstore_core._state.statistics.setbacks import (
     RECOVERED,
     Failures,
     Snoozes,
-    commonest_error,
-    first_line,
+    error_pattern,
     setbacks_record,
 )
 from alkstore_core._store.records import new_id, ref_of
@@ -55,6 +55,7 @@ class _Snoozing:
     since: float
     due: float = 0
     count: int = 0
+    is_postponed: bool = False
 
 
 class Setbacks:
@@ -77,7 +78,9 @@ class Setbacks:
         elif failing.successes + uncollected > 0:
             failing.since = mark
         failing.at, failing.is_final, failing.successes = mark, is_final, -uncollected
-        failing.latest.append((mark, setback._replace(text=first_line(setback.text))))
+        # In a storm of failures, not all errors are stored. Keep those that are.
+        if setback.record or not failing.latest:
+            failing.latest.append((mark, setback._replace(text=error_pattern(setback.text))))
         self._has_changed = True
 
     def recovered(self, name: str, setback: Setback, mark: float) -> None:
@@ -89,11 +92,12 @@ class Setbacks:
 
     def snoozed(self, job: Job, setback: Setback, mark: float) -> None:
         """Note that a job or one of its steps has snoozed."""
-        key = job.id, first_line(setback.text)
+        key = job.id, setback.text
         if key not in self._snoozing and len(self._snoozing) < MOST:
             self._snoozing[key] = _Snoozing(job.queue, ref_of(job), mark)
         if snoozing := self._snoozing.get(key):
             snoozing.count += 1
+            snoozing.is_postponed = setback.kind == "postponed"
             snoozing.due = mark + setback.delay
             self._has_changed |= snoozing.count >= REPEATED
 
@@ -117,9 +121,9 @@ class Setbacks:
         offset = now - mark
         failures = [_report(name, each, offset) for name, each in self._failing.items()]
         queues = defaultdict(list)
-        for (job_id, reason), each in self._snoozing.items():
+        for (job_id, _), each in self._snoozing.items():
             if each.count >= REPEATED and each.due + LATE_S > mark:
-                queues[each.queue].append((job_id, reason, each))
+                queues[each.queue].append((job_id, each))
         snoozes = [
             Snoozes(
                 queue=queue,
@@ -128,19 +132,20 @@ class Setbacks:
                 count=each.count,
                 since=round(each.since + offset),
                 due=round(each.due + offset),
-                reason=reason,
-                jobs=len({job_id for job_id, *_ in jobs}),
+                is_postponed=each.is_postponed,
+                jobs=len({job_id for job_id, _ in jobs}),
             )
             for queue, jobs in queues.items()
-            for job_id, reason, each in jobs[:LISTED]
+            for job_id, each in jobs[:LISTED]
         ]
         return setbacks_record(self._id, failures, snoozes, now)
 
 
 def _report(name: str, failing: _Failing, offset: float) -> Failures:
-    latest = [each for mark, each in failing.latest if mark >= failing.at - LATEST_S]
+    since = min(failing.at, failing.latest[-1][0]) - LATEST_S
+    latest = [each for mark, each in failing.latest if mark >= since]
     failed = [each for each in latest if each.kind == "failed"]
-    error, count = commonest_error(Counter(each.text for each in failed or latest).items())
+    ((pattern, count),) = Counter(each.text for each in reversed(failed or latest)).most_common(1)
     # The history has no successes of steps. Those of a large `map` may fail often, yet get through.
     gets_through = 2 * (len(latest) - len(failed)) >= len(failed)
     return Failures(
@@ -150,6 +155,7 @@ def _report(name: str, failing: _Failing, offset: float) -> Failures:
         successes=RECOVERED if gets_through else min(max(failing.successes, 0), RECOVERED),
         is_final=failing.is_final,
         is_requested=all(each.is_requested for each in failed),
-        error=error,
-        error_count=count,
+        pattern=keys.digest(pattern),
+        pattern_count=count,
+        example=next(each.record for each in reversed(latest) if each.text == pattern),
     )

@@ -327,12 +327,12 @@ async def _failed(point: Checkpoint, error: Exception, options: StepOptions) -> 
     wait: dict[str, Any] = {"due": await point.now() + delay, "run_now": _run_now(point)}
     point.resets, point.due = ("tries",), wait["due"]
     if decision.failure is None:
-        workflow.run.steps.append(Setback("snoozed", f"{point} snoozes", delay=delay))
+        workflow.run.steps.append(Setback("snoozed", point.name, delay=delay))
         kept = {key: before[key] for key in ("count", "error") if key in before}
         point.defer(point.write("tries", **kept, **wait))
         point.park(delay)
-    keep_error(point, job, decision.failure, decision.message)
-    workflow.run.steps.append(failure_of(error, f"{point}: {decision.message}"))
+    stored, _ = keep_error(point, job, decision.failure, decision.message)
+    workflow.run.steps.append(failure_of(error, decision.message, stored.key))
     is_final = decision.outcome is Outcome.DEAD
     _log.warning(
         "%s: job %d: %s failed (attempt %d of %d), %s: %s",
