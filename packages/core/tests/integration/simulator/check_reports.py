@@ -77,10 +77,12 @@ async def check_statistics(world):
         sure = [each for each in claims if _is_counted(history, each)]
         unsure = [each for each in claims if each not in sure and each.action != "release"]
         actions = Counter(each.action for each in sure)
-        least = actions["ack"], actions["retry"] + actions["dead"], actions["dead"]
+        steps, more_steps = _failed_steps(claims, sure)
+        least = actions["ack"], actions["retry"] + actions["dead"] + steps, actions["dead"]
+        slack = len(unsure), len(unsure) + more_steps, len(unsure)
         points = await fleet.history(task, period=period, step=period // 12)
         found = [sum(getattr(p, name) for p in points) for name in ("succeeded", "failed", "dead")]
-        if not all(0 <= a - b <= len(unsure) for a, b in zip(found, least, strict=True)):
+        if not all(0 <= a - b <= c for a, b, c in zip(found, least, slack, strict=True)):
             history.violate("statistics", f"{task} has the counts {found} instead of {least}")
         elif not unsure and (ended := [each for each in sure if each.action in _ATTEMPTS]):
             summary = summaries[task]
@@ -98,6 +100,30 @@ async def check_statistics(world):
                 and any(each.wait_mean_s for each in points) == bool(longest)
             ):
                 history.violate("statistics", f"{summary}, wait {longest}, after runs of {low} s")
+
+
+def _failed_steps(claims, sure):
+    """Return how many failures of steps the history must add to those of jobs, and may add."""
+    least = most = 0
+    for claim in (each for each in claims if each.run):
+        calls = [call for call in claim.run.calls if call.name in claim.run.entered]
+        most += sum(call.outcome not in {"ok", "snooze"} for call in calls)
+        failed = sum(call.has_failed for call in calls)
+        if failed and claim in sure and not claim.run.is_disturbed:
+            least += failed - (claim.action == "dead")  # It may have died of that failure.
+    return least, most - least
+
+
+async def check_findings(world):
+    """Once all jobs have ended, nothing is slow or retrying, and only failures are reported."""
+    history = world.history
+    for found in await Fleet(world.client.store).findings(max_age=0):
+        claims = [each for each in history.all_claims if each.task == found.subject.task]
+        failures = sum(each.action not in {"ack", "release"} for each in claims)
+        is_false = found.code == "queue.failing" and failures + _failed_steps(claims, ())[1] < 5
+        is_over = found.code in {"job.slow", "job.snoozing", "job.unread", "queue.retrying"}
+        if is_false or is_over or found.severity == "error":
+            history.violate("findings", f"{found.code}: {found.text}")
 
 
 def _is_counted(history, claim):

@@ -19,7 +19,13 @@ from .check_logs import Recorder, check_logs
 from .check_outages import check_outages
 from .check_prefetch import check_prefetch
 from .check_promptness import check_promptness
-from .check_reports import check_details, check_listed_schedules, check_statistics, check_workers
+from .check_reports import (
+    check_details,
+    check_findings,
+    check_listed_schedules,
+    check_statistics,
+    check_workers,
+)
 from .check_schedules import check_schedules
 from .check_stored_names import check_record_keys
 from .check_workflows import check_workflows
@@ -97,7 +103,7 @@ async def _run(world, cleans_up):
     await check_record_keys(world)
     if is_brief:
         return
-    for check in (check_workers, check_listed_schedules, check_statistics):
+    for check in (check_workers, check_listed_schedules, check_statistics, check_findings):
         await check(world)
     if cleans_up and not history.violations:
         await check_leftovers(world)
