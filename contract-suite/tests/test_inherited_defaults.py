@@ -9,7 +9,7 @@ from sabotage import SabotagedHarness, Saboteur
 
 from alkstore_contract import manifest
 from alkstore_contract._runner.execute import run
-from alkstore_core.spi._claims import ClaimSession
+from alkstore_core.spi._monitoring import MonitoringSession
 
 SINCE_0_2 = {
     *("get_records", "scan_records", "put_records", "add_records", "swap_record", "delete_record"),
@@ -17,8 +17,8 @@ SINCE_0_2 = {
 }
 DEFAULTS = {
     name: method
-    for name, method in inspect.getmembers(ClaimSession, inspect.isfunction)
-    if name not in ClaimSession.__abstractmethods__ | SINCE_0_2
+    for name, method in inspect.getmembers(MonitoringSession, inspect.isfunction)
+    if name not in MonitoringSession.__abstractmethods__ | SINCE_0_2
 }
 
 
@@ -48,7 +48,12 @@ class Inheriting(SabotagedHarness):
 
 
 @pytest.mark.parametrize(
-    "id_", [id_ for id_, prop in manifest().items() if prop.since in {"0.3", "0.4", "0.5"}]
+    "id_",
+    [
+        id_
+        for id_, prop in manifest().items()
+        if prop.since in {"0.3", "0.4", "0.5"} or id_.startswith("spi.many_queues.")
+    ],
 )
 def test_inherited_defaults_pass_each_property(id_):
     """The memory engine's own versions of the methods added in contracts 0.3 to 0.5 are replaced

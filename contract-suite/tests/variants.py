@@ -55,7 +55,13 @@ _LEAST = (
     ),
     *(
         _changed(name, _without_payloads)
-        for name in ("locate_jobs", "list_deaths", "locate_delayed")
+        for name in (
+            "locate_jobs",
+            "list_deaths",
+            "locate_delayed",
+            "locate_claimed",
+            "locate_samples",
+        )
     ),
 )
 

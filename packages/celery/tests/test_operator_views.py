@@ -22,6 +22,7 @@ from alkstore_core._state import frameworks, messages
 from alkstore_core._state.started import started_record
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.overview import overview
 from alkstore_core.spi import SearchSession
 from alkstore_core.sync import SyncFleet
 from alkstore_core.worker._loop.reporting import external
@@ -163,7 +164,8 @@ def test_retries_stay_redacted(shop):
 
 def test_a_retry_shows_its_attempts_and_error(shop, command):
     """A Celery task fails for the second time and calls `retry` with the exception. `Fleet.search`
-    shows the queued retry with two attempts and the text of that exception.
+    shows the queued retry with two attempts and the text of that exception. It counts as retrying,
+    unlike a message with a countdown.
     """
     task = shop.app.tasks["echo"]
     task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
@@ -171,6 +173,10 @@ def test_a_retry_shows_its_attempts_and_error(shop, command):
     (job,) = SyncFleet(shop.store).search(text="HTTP 503")
     assert (2, "OSError: HTTP 503?", "retry") == (job.attempts, job.error, job.waiting_for.kind)
     assert "HTTP 503" in command(shop, f"jobs celery --id {job.id}")
+    shop.app.send_task("echo", countdown=3600)
+    (queue,) = shop.store.call(lambda: overview(shop.store.wrapped)).queues
+    (summary,) = SyncFleet(shop.store).tasks()
+    assert (2, 1, 1) == (queue.stats.delayed, queue.retrying, summary.retrying)
 
 
 def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):

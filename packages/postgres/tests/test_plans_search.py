@@ -8,19 +8,19 @@ from sqlalchemy import CompoundSelect, Select
 from test_plans_queues import PLANNER_SETTINGS, literal
 from test_plans_records import ANALYZE, ROWS, TABLES, compiler, fill, most_rows
 
-from alkstore_core.sql.ops import dead_letters, inspection, search
+from alkstore_core.sql.ops import dead_letters, inspection, monitoring, search
 
 pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
 STATEMENTS = {
     f"{module.__name__}.{name}": value
-    for module in (search, inspection, dead_letters)
+    for module in (search, inspection, dead_letters, monitoring)
     for name, value in vars(module).items()
     if name.isupper() and isinstance(value, Select | CompoundSelect)
 }
 ARGUMENTS = {
     **dict.fromkeys(("pending", "running", "succeeded", "failed", "cancelled"), 1),
-    **dict.fromkeys(("since", "after_id"), 0),
+    **dict.fromkeys(("since", "after", "after_id"), 0),
     **dict.fromkeys(("until", "before_id", "before_time"), 2**40),
     **dict.fromkeys(("queue", "task"), "rare"),
     **dict.fromkeys(("limit", "span"), 10),
@@ -46,7 +46,8 @@ async def test_searching_a_queue_does_not_read_another_queues_jobs(store, sql, s
     runs = [(name, ARGUMENTS) for name in STATEMENTS]
     # These must also stop early in the long queue itself.
     long = ARGUMENTS | {"queue": "q", "queues": '["q"]'}
-    runs += [(name, long) for name in STATEMENTS if name.endswith(("SAMPLES", "LIST_DEAD"))]
+    bounded = ("SAMPLES", "LIST_DEAD", "COUNT_RETRIES", "LAST_DEATHS")
+    runs += [(name, long) for name in STATEMENTS if name.endswith(bounded)]
     for name, arguments in runs:
         text, given, _ = compiler.request(STATEMENTS[name], defaultdict(lambda: None, arguments))
         call = "EXECUTE planned" + (f" ({', '.join(map(literal, given))})" if given else "")

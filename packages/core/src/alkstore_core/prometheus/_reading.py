@@ -9,12 +9,14 @@ from typing import TYPE_CHECKING, Final
 from prometheus_client.core import GaugeMetricFamily
 
 from alkstore_core._state.flows.holds import COUNTED, list_held
-from alkstore_core._state.raised import RECENT_S, list_raised
+from alkstore_core._state.raised import RECENT_S, list_raised, raised_queues
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._blocked import blocked_ages
+from alkstore_core.integers import I64_MAX
 from alkstore_core.overview import overview
 from alkstore_core.prometheus._families import families_of, findings_family, stored_queues
+from alkstore_core.support.names import backing_queue
 from alkstore_core.support.stored_names import DUE_PREFIX, PERIODIC_PREFIX, RECENTLY_RAISED_PREFIX
 from alkstore_core.tasks._schedules.control import deleted_tasks, scan_schedules
 from alkstore_core.tasks._schedules.stored import schedule_in
@@ -94,12 +96,15 @@ async def _recent_deaths(records: Records, seen: Overview, limit: int) -> Metric
         f"Number of dead jobs that died in the last {RECENT_S // 60} minutes, up to {MOST_DEATHS}.",
         labels=("queue", "kind"),
     )
-    for queue in [each for each in stored_queues(seen) if each.stats.dead][:limit]:
-        name = records.store.outbox(queue.name).backing.name if queue.kind == "outbox" else None
-        since = seen.at - RECENT_S
-        jobs = await records.reader().list_deaths(name or queue.name, since, MOST_DEATHS, 0)
-        raised = await list_raised(
-            records.store, name or queue.name, MOST_DEATHS, index=RECENTLY_RAISED_PREFIX
-        )
-        deaths.add_metric((queue.name, queue.kind), min(len(jobs) + len(raised), MOST_DEATHS))
+    dead = [each for each in stored_queues(seen) if each.stats.dead][:limit]
+    queues = {backing_queue(q.name) if q.kind == "outbox" else q.name: q for q in dead}
+    last = await records.reader().list_last_deaths([*queues], MOST_DEATHS, I64_MAX) if dead else {}
+    with_kept = await raised_queues(records.store) if dead else ()
+    for name, queue in queues.items():
+        count = sum(died_at >= seen.at - RECENT_S for died_at, *_ in last[name])
+        if name in with_kept:
+            count += len(
+                await list_raised(records.store, name, MOST_DEATHS, 0, RECENTLY_RAISED_PREFIX)
+            )
+        deaths.add_metric((queue.name, queue.kind), min(count, MOST_DEATHS))
     return deaths

@@ -82,7 +82,7 @@ class MonitoringSession(ClaimSession):
     async def list_last_deaths(
         self, queues: Sequence[str], limit: int, span: int
     ) -> dict[str, list[tuple[int, int, str]]]:
-        """Among each queue's `span` dead jobs with the highest ids, find the `limit` that died last.
+        """Of each queue's `span` dead jobs with the highest ids, find the `limit` that died last.
 
         Return the `died_at`, the id and the first 300 characters of the error of each, sorted. The
         default reads all dead jobs.

@@ -6,16 +6,16 @@ FROM __alkstore_jobs
 WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_1
 FROM json_each(:queues) AS queues)) AND :ready = 1 AND __alkstore_jobs.state = 'ready' UNION ALL SELECT __alkstore_jobs.id AS id
 FROM __alkstore_jobs
-WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_1
+WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_2
 FROM json_each(:queues) AS queues)) AND :pending = 1 AND __alkstore_jobs.state = 'delayed' UNION ALL SELECT __alkstore_jobs.id AS id
 FROM __alkstore_jobs
-WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_1
+WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_3
 FROM json_each(:queues) AS queues)) AND __alkstore_jobs.state = 'processing' UNION ALL SELECT __alkstore_jobs.id AS id
 FROM __alkstore_jobs
-WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_1
+WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_4
 FROM json_each(:queues) AS queues)) AND :failed = 1 AND __alkstore_jobs.state IN ('delayed', 'expired', 'ready') AND __alkstore_jobs.expires_at <= :now UNION ALL SELECT __alkstore_dead_jobs.id AS id
 FROM __alkstore_dead_jobs
-WHERE (__alkstore_dead_jobs.queue IN (SELECT queues.value AS value_1
+WHERE (__alkstore_dead_jobs.queue IN (SELECT queues.value AS value_5
 FROM json_each(:queues) AS queues)) AND :failed = 1) AS ids
  LIMIT :few OFFSET 0) AS few;
 
@@ -29,20 +29,20 @@ FROM __alkstore_jobs
 WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_1
 FROM json_each(:queues) AS queues)) AND :ready = 1 AND __alkstore_jobs.state = 'ready' UNION ALL SELECT __alkstore_jobs.id AS id
 FROM __alkstore_jobs
-WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_1
+WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_2
 FROM json_each(:queues) AS queues)) AND :pending = 1 AND __alkstore_jobs.state = 'delayed' UNION ALL SELECT __alkstore_jobs.id AS id
 FROM __alkstore_jobs
-WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_1
+WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_3
 FROM json_each(:queues) AS queues)) AND __alkstore_jobs.state = 'processing' UNION ALL SELECT __alkstore_jobs.id AS id
 FROM __alkstore_jobs
-WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_1
+WHERE (__alkstore_jobs.queue IN (SELECT queues.value AS value_4
 FROM json_each(:queues) AS queues)) AND :failed = 1 AND __alkstore_jobs.state IN ('delayed', 'expired', 'ready') AND __alkstore_jobs.expires_at <= :now) AS live) AND (:ready = 1 OR :pending = 1 AND +__alkstore_jobs.state = 'delayed' OR +__alkstore_jobs.state = 'processing' OR __alkstore_jobs.expires_at + 0 <= :now) AND (length(__alkstore_jobs.payload) > 65536 OR (:word IS NULL OR lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', ''), '}', ','), '.', ',') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', ''), '}', ','), '.', ',') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', ''), '}', ','), '.', ',') LIKE :needle_3) OR :unless_1 IS NOT NULL AND (CAST(__alkstore_jobs.payload AS TEXT)) LIKE :unless_1 OR :unless_2 IS NOT NULL AND (CAST(__alkstore_jobs.payload AS TEXT)) LIKE :unless_2) ORDER BY (__alkstore_jobs.id) DESC
  LIMIT :limit OFFSET 0) AS newest_jobs UNION ALL SELECT newest_dead_jobs.created_at, newest_dead_jobs.id, newest_dead_jobs.size
 FROM (SELECT __alkstore_dead_jobs.created_at AS created_at, __alkstore_dead_jobs.id AS id, length(__alkstore_dead_jobs.payload) AS size
 FROM __alkstore_dead_jobs
 WHERE __alkstore_dead_jobs.id + 0 < :before_id AND __alkstore_dead_jobs.created_at < :until AND __alkstore_dead_jobs.died_at + 0 >= :since AND __alkstore_dead_jobs.id IN (SELECT __alkstore_dead_jobs.id
 FROM __alkstore_dead_jobs
-WHERE (__alkstore_dead_jobs.queue IN (SELECT queues.value AS value_1
+WHERE (__alkstore_dead_jobs.queue IN (SELECT queues.value AS value_5
 FROM json_each(:queues) AS queues)) AND :failed = 1) AND :failed = 1 AND (length(__alkstore_dead_jobs.payload) > 65536 OR (:word IS NULL OR lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', ''), '}', ','), '.', ',') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', ''), '}', ','), '.', ',') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', ''), '}', ','), '.', ',') LIKE :needle_3) OR :unless_1 IS NOT NULL AND (CAST(__alkstore_dead_jobs.payload AS TEXT)) LIKE :unless_1 OR :unless_2 IS NOT NULL AND (CAST(__alkstore_dead_jobs.payload AS TEXT)) LIKE :unless_2) ORDER BY (__alkstore_dead_jobs.id) DESC
  LIMIT :limit OFFSET 0) AS newest_dead_jobs;
 

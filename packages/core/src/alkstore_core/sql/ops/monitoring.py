@@ -133,6 +133,11 @@ def _array(*items: ColumnElement[Any]) -> ColumnElement[Any]:
     return by_dialect(func.json_build_array(*items), sqlite=func.json_array(*items))
 
 
+def _unseen(name: str) -> ColumnElement[int]:
+    """Hide a bound from Postgres, which may otherwise plan to read and sort all rows, with JIT."""
+    return select(argument(name)).scalar_subquery()
+
+
 def _per_queue(value: ColumnElement[Any]) -> Select[Any]:
     """Select each queue with a JSON aggregate. SQLite has no LATERAL to return several values."""
     return select(_each.text, select(cast(value, Text)).scalar_subquery())
@@ -152,7 +157,7 @@ def _retries(table: Table) -> Select[Any]:
     if table is waiting_jobs:
         cases.insert(0, (c.wait_until == c.run_at, case((c.wait_reason == _literal("retry"), ONE))))
     delayed = _in_order(table, DELAYED, c.run_at).where(
-        c.run_at > argument("after"), c.run_at < argument("until"), _unexpired(table)
+        c.run_at > _unseen("after"), c.run_at < _unseen("until"), _unexpired(table)
     )
     first = up_to("limit", delayed.add_columns(case(*cases).label("retry"))).subquery("delayed")
     return _per_queue(_array(func.count(first.c.retry), func.count()))
@@ -163,7 +168,8 @@ COUNT_RETRIES_WITHOUT_WAITS = _retries(jobs)
 
 _d = dead_jobs.c
 _newest = in_id_order(select(_d.died_at, _d.id, _d.last_error), _each.text, descending=True)
-_span = up_to("span", _newest).correlate(_each.table).subquery("newest")
+_newest = _newest.where(selective(true(), _d.queue.between(_each.text, _each.text)))
+_span = _newest.limit(_unseen("span")).offset(ZERO).correlate(_each.table).subquery("newest")
 _last = up_to("limit", select(_span).order_by(_span.c.died_at.desc(), _span.c.id.desc())).subquery(
     "latest"
 )
@@ -187,7 +193,7 @@ def stats_many(queues: Sequence[str]) -> Op[dict[str, QueueStats]]:
     }
 
 
-def count_retries(  # noqa: PLR0913, PLR0917 - those of the session's method
+def count_retries(
     queues: Sequence[str], after: int, until: int, limit: int, counter: str | None, has_waits: bool
 ) -> Op[dict[str, tuple[int, bool]]]:
     """Count the retries among each queue's first delayed jobs."""

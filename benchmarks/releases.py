@@ -1,0 +1,31 @@
+"""Run a module of the benchmarks with the packages of this checkout, or those of release 0.7."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).parents[1]
+BASELINE = "79606609"
+"""Release 0.7."""
+
+
+@contextmanager
+def baseline() -> Iterator[Path]:
+    """Yield a folder with the packages of the baseline."""
+    archive = subprocess.check_output(["git", "archive", BASELINE, "packages/*/src/*"], cwd=ROOT)
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+        yield Path(folder)
+
+
+def run_module(source: Path, module: str, *arguments: object) -> Any:
+    """Run a module in a new process with the packages under `source`. Return its JSON output."""
+    env = os.environ | {"PYTHONPATH": os.pathsep.join(map(str, source.glob("packages/*/src")))}
+    command = [sys.executable, "-m", f"benchmarks.{module}", *map(str, arguments)]
+    return json.loads(subprocess.check_output(command, cwd=ROOT, env=env))
