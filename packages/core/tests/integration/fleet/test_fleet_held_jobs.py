@@ -145,7 +145,6 @@ async def test_held_jobs_gauge_is_capped_per_queue_and_skips_formerly_held_jobs(
     job.
     """
     monkeypatch.setattr(holds, "COUNTED", 2)
-    monkeypatch.setattr(holds, "PAGE", 2)
     refs = await shop.held(*[shop.order] * 7, shop.refund)
     for ref in sorted(each.id for each in refs[:7])[:4]:
         await shop.fleet.run_now_matching(ref=ref)
