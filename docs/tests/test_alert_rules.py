@@ -1,4 +1,4 @@
-"""The metrics guide's alert rules, run by promtool on the series of a real scrape."""
+"""The production example's alert rules, run by promtool on the series of a real scrape."""
 
 import asyncio
 import json
@@ -8,9 +8,11 @@ import shutil
 import subprocess
 
 import pytest
+from click.testing import CliRunner
 from prometheus_client import CollectorRegistry
 
 from alkstore_core import StopToken
+from alkstore_core.cli._root import root
 from alkstore_core.prometheus import WorkerMetrics, metrics_text
 from alkstore_core.support.shards import in_shard
 from alkstore_core.worker import App
@@ -18,8 +20,9 @@ from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
 GIVEN = "ALKSTORE_TEST_PROMTOOL"
-PAGE = (ROOT / "docs/operations/metrics.md").read_text(encoding="utf-8")
-RULES = re.search(r"```yaml\n(groups:.*?)```", PAGE, re.DOTALL)[1]
+FILE = ROOT / "docs/examples/production/alerts.yml"
+RULES = FILE.read_text(encoding="utf-8")
+BY_NAME = dict(rule.split("\n", 1) for rule in RULES.split("- alert: ")[1:])
 
 JOB = {"shard": "eu", "queue": "charge"}
 QUEUE = {**JOB, "kind": "queue"}
@@ -32,6 +35,11 @@ CONSUMER = {"shard": "eu", "stream": "orders", "consumer": "billing"}
 DEAD, LOST = ({**QUEUE, "outcome": outcome} for outcome in ("dead", "lost"))
 HANDLED, NEXT_RUN = "alkstore_jobs_handled_total", "alkstore_task_next_run_timestamp_seconds"
 ON_TIME = "60+60x30"
+FINDINGS = "alkstore_findings"
+WARNING = {"shard": "eu", "code": "queue.held", "severity": "warning", "kind": "queue"}
+WARNING["subject"] = "order"
+STALLED = ["job.slow", "job.snoozing", "job.unread", "consumer.stuck"]
+STALLED += ["schedule.blocked", "schedule.paused"]
 
 # The alert and its labels, a series, and its values for 30 minutes if it fires and if it does not.
 # fmt: off
@@ -39,6 +47,8 @@ CASES = [
     ("AlkstoreDown", {"job": "alkstore"}, "up", {"job": "alkstore"}, "1x25 0x4", "1x29 0"),
     ("AlkstoreDown", {"shard": "eu"}, "alkstore_database_up", {"shard": "eu"}, "0x30", "1x30"),
     ("AlkstoreMissing", {"job": "alkstore"}, "up", {"job": "alkstore"}, "1x25 stale", "1x29 stale"),
+    ("AlkstoreFinding", WARNING, FINDINGS, WARNING, "_x27 1x3", "_x29 1x1"),
+    ("AlkstoreFinding", WARNING, FINDINGS, WARNING, "1+1x30", "5x28 stale"),
     ("JobsWaiting", JOB, "alkstore_queue_oldest_ready_age_seconds", QUEUE, "0+60x30", "20x30"),
     ("JobsBlocked", BLOCKED, "alkstore_queue_oldest_blocked_age_seconds", BLOCKED,
      "0+60x30", "0+60x25 stale"),
@@ -124,23 +134,76 @@ async def scrape():
     return text
 
 
-def test_each_rule_fires_and_stays_quiet(promtool, tmp_path):
-    """The metrics page shows Prometheus alert rules. Under `promtool test rules`, each alert
-    fires on sample data that shows its problem, and stays quiet on healthy data.
+def expecting(alert, firing, samples, at="30m"):
+    """Return a promtool test that an alert fires exactly once for each of these sets of labels.
+
+    Its summary must use only labels that the alert has.
     """
-    assert {case[0] for case in CASES} == set(re.findall(r"alert: (\w+)", RULES))
-    tests = [
-        {
-            "interval": "1m",
-            "input_series": [{"series": series(name, labels), "values": values}],
-            "alert_rule_test": [{"eval_time": "30m", "alertname": alert, "exp_alerts": expected}],
-        }
-        for alert, grouped, name, labels, firing, quiet in CASES
-        for values, expected in ((firing, [{"exp_labels": grouped}]), (quiet, []))
-    ]
-    (tmp_path / "rules.yml").write_text(RULES)
-    (tmp_path / "tests.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": tests}))
-    promtool("test", "rules", tmp_path / "tests.yml")
+    expected, rule = [], BY_NAME[alert]
+    for each in firing:
+        labels = each | dict(re.findall(r"labels: \{(severity): (\w+)\}", rule))
+        assert labels["severity"] in {"error", "warning", "info"}
+        summary = re.search(r'summary: "(.*Run: alkstore .*)"', rule)[1]
+        summary = re.sub(r"\{\{ \$labels\.(\w+) \}\}", r"{\1}", summary).format(**labels)
+        expected.append({"exp_labels": labels, "exp_annotations": {"summary": summary}})
+    return {
+        "interval": "1m",
+        "input_series": [{"series": name, "values": values} for name, values in samples.items()],
+        "alert_rule_test": [{"eval_time": at, "alertname": alert, "exp_alerts": expected}],
+    }
+
+
+@pytest.fixture
+def check(promtool, tmp_path):
+    """A function that runs promtool tests against the rules."""
+
+    def run(tests):
+        (tmp_path / "tests.yml").write_text(json.dumps({"rule_files": [str(FILE)], "tests": tests}))
+        promtool("test", "rules", tmp_path / "tests.yml")
+
+    return run
+
+
+def test_each_rule_fires_and_stays_quiet(check):
+    """Under `promtool test rules`, each alert fires on sample data that shows its problem, with a
+    severity and a summary, and stays quiet on healthy data.
+    """
+    assert {"WorkStalled", *(case[0] for case in CASES)} == set(BY_NAME)
+    check(
+        [
+            expecting(alert, expected, {series(name, labels): values})
+            for alert, grouped, name, labels, firing, quiet in CASES
+            for values, expected in ((firing, [grouped]), (quiet, []))
+        ]
+    )
+
+
+def test_any_warning_or_error_fires_one_alert(check):
+    """A finding with a code that no rule names fires one alert, however many workers export it,
+    unless it is only information.
+    """
+    tests = []
+    for severity in ("error", "warning", "info"):
+        labels = WARNING | {"code": "some.future.check", "severity": severity, "consumer": "c"}
+        samples = {series(FINDINGS, labels | {"instance": host}): "1x30" for host in "ab"}
+        tests.append(expecting("AlkstoreFinding", [] if severity == "info" else [labels], samples))
+    check(tests)
+
+
+def test_stalled_work_fires_after_an_hour(check):
+    """Findings about work that may be stalled fire after an hour, and other information never."""
+    codes = (*STALLED, "queue.dead", "queue.paused", "queue.retrying")
+    found = [WARNING | {"code": code, "severity": "info"} for code in codes]
+    samples = {series(FINDINGS, labels): "1x70" for labels in found}
+    early = expecting("WorkStalled", [], samples, "59m")
+    check([early, expecting("WorkStalled", found[: len(STALLED)], samples, "61m")])
+
+
+def test_the_summaries_name_real_commands():
+    """The command in each alert's summary is one that the command line accepts."""
+    for line in set(re.findall(r'Run: alkstore (.*)"', RULES)):
+        result = CliRunner().invoke(root, [*line.split(), "--help"])
+        assert result.exit_code == 0, result.output
 
 
 def test_the_alert_rules_use_real_metrics(scrape):
