@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import logging
 from collections.abc import AsyncIterator
 from pathlib import Path
 from statistics import median
@@ -47,8 +48,10 @@ async def fill(bench: Bench, url: str) -> None:
         for n in range(tasks):
             task = app.task(call, name=f"task{n}", backoff=3600)
             await app.enqueue_many([task.bind("x" * 200)] * FAILURES)
+        logging.disable(logging.WARNING)
         async with asyncio.timeout(120):
             await app.run(stop=stop, signals=False)
+        logging.disable(logging.NOTSET)
     async with connect(url) as connection:
         for count, table, columns, values in MIX:
             given = {"table": table, "columns": columns, "values": values}

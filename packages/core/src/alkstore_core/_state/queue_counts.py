@@ -16,9 +16,9 @@ if TYPE_CHECKING:
     from alkstore_core._state.task_names import TaskNames
     from alkstore_core.values import QueueStats
 
-MOST_EXAMINED: Final = 100_000
+MOST_EXAMINED: Final = 50_000
 """How many delayed jobs are read to count the retries. No index tells them from other delays."""
-LEAST_EXAMINED: Final = 1000
+LEAST_EXAMINED: Final = 500
 """How many are read in each queue, however many queues there are."""
 
 
@@ -46,11 +46,10 @@ async def read_counts(
     elif shared:
         samples = await reader().sample_payloads(sorted(shared))
         shared = {queue for queue, payload in samples.items() if envelope(payload)}
+    share = max(fair_share(delayed.values(), MOST_EXAMINED), LEAST_EXAMINED)
     if delayed:
-        now = await store.now()
-        # One more than the share, so that a queue with exactly that many is counted completely.
-        limit = max(fair_share(delayed.values(), MOST_EXAMINED), LEAST_EXAMINED) + 1
-        bounds = (now, now + layout.FOREVER_S // 2, limit)  # A later time is a placeholder.
+        # A later time is a placeholder. The extra job shows whether a queue exceeds its share.
+        bounds = (now := await store.now(), now + layout.FOREVER_S // 2, share + 1)
         # Celery's retry is a new message, so only its payload shows what it is.
         for some, counter in ((delayed.keys() - shared, None), (shared, "retries")):
             retries |= await reader().count_retries(sorted(some), *bounds, counter) if some else {}
@@ -58,9 +57,8 @@ async def read_counts(
     for queue, each in stats.items():
         count, is_partial = retries.get(queue, (0, False))
         actual = await activity.corrected(store.queue(queue), each) if queue in plain else each
-        found[queue] = QueueCounts(
-            actual, min(count, each.delayed), is_partial and count < each.delayed
-        )
+        count = min(count, each.delayed, share)
+        found[queue] = QueueCounts(actual, count, is_partial and count < each.delayed)
     return found
 
 

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
 
 SAMPLE: Final = 100
-MOST_SEARCHED: Final = 50_000
+MOST_SEARCHED: Final = 20_000
 """How many dead jobs of all queues are searched by their time of death, which has no index.
 
 A long workflow or a delayed job can die long after those with higher ids.
