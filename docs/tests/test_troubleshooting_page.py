@@ -92,18 +92,33 @@ def worker(tmp_path, monkeypatch):
             process.kill()
 
 
+def test_each_finding_has_a_remedy_and_a_threshold():
+    """The page and the reference both list every code that the status page has a label for."""
+    template = ROOT / "packages/core/src/alkstore_core/web/templates/attention.html"
+    codes = set(re.findall(r"'(\w+\.\w+)': '", template.read_text(encoding="utf-8")))
+    for page in (PAGE, ROOT / "docs/reference/command-line.md"):
+        listed = re.findall(r"^\| `(\w+\.\w+)` \|", page.read_text(encoding="utf-8"), re.MULTILINE)
+        assert set(listed) - {"celery.uncounted"} == codes
+
+
 def test_the_troubleshooting_commands_work(worker, tmp_path):
     """The shell commands on the troubleshooting page are run while a real worker serves a sample
     application. Each has its documented effect, such as finding a job by its arguments or redriving
     dead jobs.
     """
-    search, why, workflow, signal, schedules, run_now, redrive, drain = (
+    pause, resume, search, why, workflow, signal, schedules, run_now, redrive, drain = (
         body for _, _, body in fences(PAGE, "bash")
     )
 
     (match,) = [row for row in run(search).splitlines() if "order" in row]
     assert "4711" in match
     assert "succeeded" in match
+
+    run(pause)
+    assert "queue.paused" in run("alkstore doctor")
+    for line in resume.splitlines():
+        run(line)
+    assert "queue.paused" not in run("alkstore doctor")
 
     assert re.search(r"waiting for +the end of its delay", run(why))
 
