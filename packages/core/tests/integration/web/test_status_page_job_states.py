@@ -25,7 +25,7 @@ RETIRED = re.compile(r"(?i)\b(processing|lapsed|lease|queued|(live|waiting|faile
 # What happens to the job: its words, its state in a search's JSON, and the queue filters for it.
 CASES = {
     "ready": ("pending", "pending", ["pending"]),
-    "delayed": ("pending", "pending", ["pending"]),
+    "retrying": ("pending", "pending", ["pending"]),
     "running": ("running", "running", ["running", "processing"]),
     "claim expired": ("pending (claim expired)", "pending", ["running", "processing"]),
     "expired": ("dead (expired)", "failed", ["pending"]),
@@ -89,7 +89,7 @@ async def prepare(store, clock, case):
     if case in {"running", "claim expired"}:
         for handle in await store.queue("pay").claim_batch("w", 2):
             await handle.heartbeat(DAY if case == "running" else 30)
-    elif case in {"delayed", "dead", "succeeded"}:
+    elif case in {"retrying", "dead", "succeeded"}:
         await drain(pay, collect_errors=True)
     elif case == "cancelled":
         await fleet.cancel_matching(task="pay")
@@ -124,7 +124,7 @@ async def test_state_reads_the_same_everywhere(store, clock, case):
         text = await page(store, f"queue?queue=pay&state={spelling}")
         assert f"{case.capitalize()} 2" in text
         assert ("declined" if case == "dead" else f"{job.id} {label}") in text
-    headings = "delayed running claim expired expired dead"
+    headings = f"delayed {'retrying ' * (case == 'retrying')}running claim expired expired dead"
     assert headings in await cli("status")
     assert headings in (await page(store, "")).lower()
 

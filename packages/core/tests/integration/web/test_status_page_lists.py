@@ -61,16 +61,17 @@ async def test_each_count_opens_a_list_of_that_length(store, page, monkeypatch):
     await store.queue("q").enqueue_many([1, 2])
     await store.queue("q").claim_one("w")
     counts = (
-        "Pending 5 Waiting (suspended) 2 Held 1 Running 1 Succeeded 1 Dead 3 Cancelled 1 Filters"
+        "Pending 5 Retrying 0 Waiting (suspended) 2 Held 1 "
+        "Running 1 Succeeded 1 Dead 3 Cancelled 1 Filters"
     )
     assert counts in await page.get("/jobs")
     for url, count in zip(page.urls(r"^jobs\?state"), re.findall(r"\d", counts), strict=True):
         assert counts in await page.get(url)
         assert (len(listed(page)), "lower bound" in page.html) == (int(count), False)
-    assert "Pending 1 Waiting (suspended) 0 Held 0" in await page.get("/jobs?task=t&state=dead")
+    assert "Pending 1 Retrying 0 Waiting" in await page.get("/jobs?task=t&state=dead")
     monkeypatch.setattr(_counting, "MOST", 3)
     shown = await page.get("/jobs?state=dead")
-    assert re.search(r"Pending 3\+ Waiting \S+ 2 .* Dead 3 .* lower bound", shown)
+    assert re.search(r"Pending 3\+ Retrying 0 Waiting \S+ 2 .* Dead 3 .* lower bound", shown)
     assert "flow 0 – 2 1 0 0 0 0" in await page.get("/")
     assert "Delayed 2 Held 1 Running" in await page.get("/queue?queue=flow")
     assert "are pending , not only suspended" in await page.get("/jobs?state=Waiting&action=cancel")
