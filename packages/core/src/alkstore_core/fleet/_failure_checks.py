@@ -143,6 +143,9 @@ def _failing(
     text += f", for {age(scope.seen.at - since)}"
     retrying = queue if queue and queue.retrying else None
     text += f", with {_retries(retrying)}" if retrying else ""
+    # A task that shares its queue cannot be paused alone, and a pause would stop the others too.
+    can_pause = subject.label == subject.name and not (queue and queue.paused)
+    advice = ", and until then pause it so that its jobs keep their attempts" if can_pause else ""
     return FleetFinding(
         subject=subject,
         code="queue.failing",
@@ -152,8 +155,8 @@ def _failing(
         count=retrying.retrying if retrying else spell.failed,
         is_lower_bound=bool(retrying and retrying.is_retrying_partial),
         since=since,
-        advice="fix the cause, and until then pause it so that its jobs keep their attempts",
-        commands=(f"pause {subject.operand}",),
+        advice=f"fix the cause{advice}",
+        commands=(f"pause {subject.operand}",) if can_pause else (),
     )
 
 

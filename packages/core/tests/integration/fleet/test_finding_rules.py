@@ -380,3 +380,13 @@ async def test_the_commands_show_the_same_findings(url, tmp_path):
     findings = json.loads(await command("doctor --json"))["findings"]
     subjects = {(each["subject"], each["count"]) for each in findings if "subject" in each}
     assert subjects == {(f"q{number}", 1) for number in range(10)}
+
+
+async def test_a_paused_task_is_not_to_be_paused_again(site):
+    """Its failures stay listed, because its jobs still wait for their retries."""
+    await storm(site)
+    (found,) = await site.fleet.findings()
+    assert found.commands == ("pause t",)
+    await site.fleet.pause("t")
+    commands = {each.code: each.commands for each in await site.fleet.findings()}
+    assert commands == {"queue.failing": (), "queue.paused": ("resume t",)}
