@@ -35,13 +35,13 @@ if TYPE_CHECKING:
 def status(url: str | None, watch_for: float | None, *, as_json: bool) -> None:
     """Show what needs attention, and the queues, outboxes, streams, locks and schedules.
 
-    A queue or task is listed if it is paused or has a pending, running or dead job, and a task also
-    if a live worker declares it. Named queues count the same jobs again. A stream is listed if it
+    A queue or task is listed if it is paused or has a pending, running or dead job. The other tasks
+    of live workers share one line. Named queues count the same jobs again. A stream is listed if it
     has an event or a saved offset. The tasks and queues with the worst problems come first.
 
-    Pending jobs are counted as "ready" or "delayed", as "held" if a workflow waits for a fix, or as
-    "claim expired" if their worker stopped renewing its claim. "expired" jobs are too late to
-    start, and join "dead" at the next sweep.
+    Pending jobs are counted as "ready" or "delayed", as "retrying" if they wait after a failure,
+    as "held" if a workflow waits for a fix, or as "claim expired" if their worker stopped renewing
+    its claim. "expired" jobs are too late to start, and join "dead" at the next sweep.
 
     With --watch-for, backlog/s, lag/s and events/s are the net changes per second in pending and
     running jobs, consumer lag and stored events. They do not measure throughput.

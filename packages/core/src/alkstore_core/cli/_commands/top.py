@@ -77,7 +77,11 @@ async def _next(
         now = await take_snapshot(store)
     except DatabaseError as error:
         trouble = Text(f"cannot refresh, retrying: {safe(str(error))}", style="bold red")
-        old = [] if before is None else [*attention_section(before.problems), *board(before, None)]
+        old = (
+            []
+            if before is None
+            else [*attention_section(before.problems, brief=True), *board(before, None)]
+        )
         return before, Group(trouble, *old)
     rates = None if before is None else Rates(before, now)
     when = iso_time(now.seen.at)
@@ -85,7 +89,7 @@ async def _next(
         (where, "bold"), "  ", (when, "dim"), "  ", ("q quits", "dim"), overflow="ellipsis"
     )
     head.no_wrap = True
-    sheets = [*attention_section(now.problems), *board(now, rates)]
+    sheets = [*attention_section(now.problems, brief=True), *board(now, rates)]
     return now, Group(head, *sheets) if sheets else Group(head, Text("the store is empty"))
 
 
@@ -106,7 +110,7 @@ class Screen:
             yield from line
         if not fits:
             rest = len(lines) - room + 1
-            yield Text(f" {rest} more lines: enlarge the window", style="dim", end="")
+            yield Text(f"\n{rest} more lines: enlarge the window", style="dim", end="")
 
 
 def _keys(stop: StopToken) -> contextlib.AbstractContextManager[None]:

@@ -34,25 +34,38 @@ def message_of(found: FleetFinding) -> str:
 
 
 class FindingLines:
-    """Prints each severity beside its code and message, without padding the lines."""
+    """Prints each severity beside its code and message, without padding the lines.
 
-    def __init__(self, rows: Iterable[tuple[str, str, str]]) -> None:
-        self._rows = list(rows)
+    With `brief`, a message is cut at the end of its first line.
+    """
+
+    def __init__(self, rows: Iterable[tuple[str, str, str]], *, brief: bool = False) -> None:
+        self._rows, self._is_brief = list(rows), brief
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         indent = max(len(severity) for severity, _, _ in self._rows) + 2
         for severity, code, message in self._rows:
             text = Text.assemble((f"{code}: ", "dim"), safe(message))
-            for place, line in enumerate(text.wrap(console, max(options.max_width - indent, 1))):
+            width = max(options.max_width - indent, 1)
+            lines = text.wrap(
+                console,
+                width,
+                overflow="ellipsis" if self._is_brief else "fold",
+                no_wrap=self._is_brief,
+            )
+            for place, line in enumerate(lines):
                 line.rstrip()
                 label = "" if place else severity
                 yield Text.assemble((label.ljust(indent), _STYLES[severity]), line)
 
 
-def attention_section(found: Sequence[FleetFinding]) -> Iterator[RenderableType]:
+def attention_section(
+    found: Sequence[FleetFinding], *, brief: bool = False
+) -> Iterator[RenderableType]:
     """Yield the heading and lines of the worst findings, or nothing if there are none."""
     if found:
         yield Text("Needs attention", style="bold cyan")
-        yield FindingLines((each.severity, each.code, message_of(each)) for each in found[:SHOWN])
+        rows = ((each.severity, each.code, message_of(each)) for each in found[:SHOWN])
+        yield FindingLines(rows, brief=brief)
     if rest := len(found[SHOWN:]):
         yield Text(f"and {rest} more; to list all, run: {suggested('doctor')}", style="dim")
