@@ -76,6 +76,10 @@ async def incident(bench: Bench) -> AsyncIterator[Sample]:
         seconds: dict[Path, list[float]] = {ROOT: [], old: []}
         with hosted(url) as delayed:
             for source in [old, ROOT] * bench.count(3):
-                seconds[source] += run_module(source, "overview_time", delayed, 6)[1:]
+                seconds[source] += run_module(source, "overview_time", delayed, 1 + bench.count(5))[
+                    1:
+                ]
         yield Sample("hosted overview / 0.7", "s", *map(median, seconds.values()), at_most=1)
-        yield Sample("its statements / 0.7", "statements", *(statements(url, s) for s in seconds))
+        if bench.scale >= 1:  # This takes four more processes.
+            counts = (statements(url, source) for source in seconds)
+            yield Sample("its statements / 0.7", "statements", *counts)
