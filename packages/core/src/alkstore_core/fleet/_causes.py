@@ -62,11 +62,13 @@ class Causes:
     """The refs in those records whose jobs are running."""
 
     @classmethod
-    async def read(cls, records: Records, queues: Collection[str]) -> Causes:
+    async def read(
+        cls, records: Records, queues: Collection[str], names: TaskNames | None = None
+    ) -> Causes:
         """Read the facts about these queues, in a number of queries that rarely depends on them."""
-        names, servers = await TaskNames.read(records.store), await read_servers(records)
+        names, servers = names or await TaskNames.read(records.store), await read_servers(records)
         pairs, paused, usage = await names.pairs(queues), {}, {}
-        if servers is not None:
+        if servers is not None and queues:
             paused = await read_paused(records)
             wanted = sorted({task_key(pairs.get(queue, (queue,))[0]) for queue in queues})
             usage = {each.key: each async for each in records.get_many(wanted)}

@@ -32,7 +32,8 @@ _CHECK_BLOCKER: Final = (
 async def check_queues(scope: Scope) -> list[FleetFinding]:
     """Report what the counts of each stored queue show, with its cause."""
     queues, records = scope.queues, Records(scope.store)
-    causes = await Causes.read(records, [name for name, q in queues.items() if q.stats.ready])
+    ready = [name for name, q in queues.items() if q.stats.ready]
+    causes = await Causes.read(records, ready, scope.names)
     dead = {name: q.stats.dead for name, q in queues.items() if q.stats.dead}
     deaths = await latest_deaths(scope.store, dead)
     claimed = [name for name, q in queues.items() if q.stats.lapsed or q.stats.processing]

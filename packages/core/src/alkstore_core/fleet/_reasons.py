@@ -117,6 +117,8 @@ def shown_state(state: str, reason: WaitReason | None) -> str:
 
 async def explain(store: Store, jobs: Sequence[Job]) -> list[WaitReason | None]:
     """Return why each job is waiting, or `None` if it is running, dead or expired."""
+    if not jobs:
+        return []
     records, now = Records(store), await store.now()
     if not (live := [job for job in jobs if not layout.has_ended(job, now)]):
         return [None] * len(jobs)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._state.exclusion import run_all
 from alkstore_core._state.frameworks import call_in, shown_payload
 from alkstore_core._state.messages import Activity, uncounted_failures
 from alkstore_core._state.selection import total
@@ -26,6 +27,8 @@ from alkstore_core.web._rendering import download
 from alkstore_core.web._views.schedules import stored_refs, undeclared_tasks
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable
+
     from starlette.requests import Request
     from starlette.responses import Response
 
@@ -55,18 +58,18 @@ class StorePages:
         seen = await self._single_flight.run(
             "overview", lambda: overview(self._store, idle_tasks=True)
         )
-        attention = await self._single_flight.run(
-            "attention", lambda: needs_attention(self._store, seen)
-        )
         period = request.query_params.get("period", "hour")
         ready = sum(queue.stats.ready for queue in seen.queues)
-        charts = await self._single_flight.run(
-            ("history", period, ready), lambda: history(self._store, None, period, ready)
-        )
-        fleet = OptionalFleet(self._store)
-        periodic = await fleet.periodic()
-        saved = await fleet.task_schedules(limit=_FIRST_SCHEDULES)
-        runs = await fleet.last_runs()
+        fleet, shared = OptionalFleet(self._store), self._single_flight.run
+        reads: list[Awaitable[Any]] = [
+            shared("attention", lambda: needs_attention(self._store, seen)),
+            shared(("history", period, ready), lambda: history(self._store, None, period, ready)),
+            fleet.periodic(),
+            fleet.task_schedules(limit=_FIRST_SCHEDULES),
+            fleet.last_runs(),
+            deleted_tasks(OptionalRecords(self._store)),
+        ]
+        attention, charts, periodic, saved, runs, deleted = await run_all(reads)
         last = [*runs.values(), *(t.last_run for t in periodic), *(s.last_run for s in saved)]
         busy = [q for q in seen.queues if q.stats != total(()) or q.paused_by]
         idle = [q for q in seen.queues if q.stats == total(()) and not q.paused_by]
@@ -89,7 +92,7 @@ class StorePages:
             stored=await stored_refs(self._store, last),
             history=charts,
             periodic=periodic,
-            deleted=await deleted_tasks(OptionalRecords(self._store)),
+            deleted=deleted,
             saved=saved,
             undeclared=await undeclared_tasks(self._store, saved),
             done=self._pages.outcome(request),
