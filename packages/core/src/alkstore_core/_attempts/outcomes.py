@@ -70,6 +70,8 @@ class Setback(NamedTuple):
     is_requested: bool = False
     """Whether the function asked for a retry without having caught an error."""
     delay: int = 0
+    used: int = 0
+    """The attempts of a step that has given up, unless that has ended its job's attempt too."""
 
 
 def failure_of(error: BaseException | None, text: str, record: str) -> Setback:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import shlex
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from attrs import evolve
+
 from alkstore_core._display.formatting import age, some
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._state.raised import RECENT_S
@@ -34,6 +36,10 @@ FAILING_AFTER: Final = 5
 FAILURES_PER_SUCCESS: Final = 1.5
 """More than this are "most attempts". If each job fails once, failures lead by those in backoff."""
 MANY_RETRIES: Final = 100
+STEADY: Final = 20
+"""Fewer failures with a success between them may be unrelated."""
+RUNS_PER_JOB: Final = 20
+"""A workflow starts again after each wait. So many starts without an end count as one live job."""
 
 
 class _Spell(NamedTuple):
@@ -74,12 +80,24 @@ async def _check_failing(
     for name, subject in (await scope.subjects(names)).items():
         queue = scope.queues.get(_stored_queue(subject))
         minutes = {at: each for at, each in series[name].items() if at >= now - KEEP_S}
-        if spell := _find_spell(minutes, queue.stats.processing if queue else 0):
+        deaths = _find_spell({at: _as_jobs(each) for at, each in minutes.items()}, 0)
+        if spell := _find_spell(minutes, queue.stats.processing if queue else 0) or deaths:
             latest = _latest(name, spell, failures.get(name), now)
             if _goes_on(latest, queue, now):
+                since, is_expected = (
+                    _since(spell, latest, minutes),
+                    latest.is_expected and not deaths,
+                )
+                latest = evolve(latest, since=since, is_expected=is_expected)
                 own = None if is_shared(name) else queue
                 found.append(_failing(scope, subject, spell, latest, own, errors.get(name, "")))
     return found
+
+
+def _as_jobs(minute: Totals) -> Totals:
+    """Count jobs instead of attempts. If most of them die, it is no matter how far they get."""
+    started = minute.started // RUNS_PER_JOB
+    return Totals(succeeded=minute.succeeded, failed=minute.dead, started=started)
 
 
 def _find_spell(minutes: Mapping[int, Totals], running: int) -> _Spell | None:
@@ -110,11 +128,20 @@ def _latest(name: str, spell: _Spell, reported: Failures | None, now: int) -> Fa
         at=at,
         successes=0,
         is_final=True,
-        is_requested=False,
+        is_expected=False,
         pattern="",
         pattern_count=0,
         example="",
     )
+
+
+def _since(spell: _Spell, latest: Failures, minutes: Mapping[int, Totals]) -> int:
+    """Return when the failures began. A worker knows the second, but only of its own attempts."""
+    if spell.failed < min(STEADY, spell.attempts):
+        return max(latest.since, spell.first)
+    succeeded = (at for at, each in minutes.items() if each.succeeded and at < spell.first)
+    is_stale = latest.since < min(max(succeeded, default=0) + MINUTE, spell.first - MINUTE)
+    return min(latest.at if is_stale else latest.since, spell.first + MINUTE - 1)
 
 
 def _goes_on(latest: Failures, queue: QueueOverview | None, now: int) -> bool:
@@ -137,8 +164,8 @@ def _failing(
     queue: QueueOverview | None,
     error: str,
 ) -> FleetFinding:
-    since = min(latest.since, spell.first + MINUTE - 1)
-    is_certain = latest.at - since >= scope.max_age and not latest.is_requested
+    since = latest.since
+    is_certain = latest.at - since >= scope.max_age and not latest.is_expected
     text = f"{subject} has failed in {spell.failed} of its last {spell.attempts} attempts"
     text += f", for {age(scope.seen.at - since)}"
     retrying = queue if queue and queue.retrying else None

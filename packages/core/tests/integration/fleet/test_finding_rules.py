@@ -1,6 +1,7 @@
 """Where the findings about failing, snoozing and slow jobs begin and end."""
 
 import asyncio
+import contextlib
 import json
 from datetime import timedelta
 
@@ -27,6 +28,7 @@ from alkstore_core.fleet import FleetFinding, Subject
 from alkstore_core.fleet._failure_checks import _find_spell
 from alkstore_core.prometheus import WorkerMetrics
 from alkstore_core.prometheus._families import findings_family
+from alkstore_core.worker import TaskFailed
 from alkstore_core.worker._loop.reporting import reporter
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)
@@ -390,3 +392,108 @@ async def test_a_paused_task_is_not_to_be_paused_again(site):
     await site.fleet.pause("t")
     commands = {each.code: each.commands for each in await site.fleet.findings()}
     assert commands == {"queue.failing": (), "queue.paused": ("resume t",)}
+
+
+async def test_workflows_that_die_after_several_waits_are_a_warning(site):
+    """Most of their runs reach a wait, but no job gets to its end."""
+
+    @site.app.workflow(name="t", max_attempts=1)
+    async def flow() -> None:
+        for name in "abc":
+            await current_job().sleep(name, 5)
+        await current_job().step("ship", site.call, ConnectionError("down"))
+
+    await site.start()
+    async for _ in site.minutes("t", count=10):
+        await site.app.enqueue_many([flow.bind()] * 2)
+    assert ("queue.failing", "warning") in await codes(site)
+
+
+async def test_jobs_that_die_of_their_own_retries_are_a_warning(site):
+    """A bare `Retry` may be a poll, but not one that works."""
+    await storm(site, errors=[Retry("HTTP 503")], max_attempts=8)
+    await site.wait("t", count=8)
+    assert ("queue.failing", "warning") in await codes(site)
+
+
+@pytest.mark.parametrize("attempts", [1, 2])
+async def test_failures_that_a_workflow_catches_are_information(site, attempts):
+    """Every job succeeds, although two of its steps give up."""
+
+    @site.app.workflow(name="t", max_attempts=attempts, backoff=5)
+    async def flow() -> None:
+        for name in "ab":
+            with contextlib.suppress(TaskFailed):
+                await current_job().step(name, site.call, KeyError(name))
+
+    await site.start()
+    async for _ in site.minutes("t", count=12):
+        await flow.enqueue()
+    assert await codes(site) == [("queue.failing", "info")]
+
+
+async def test_two_passing_faults_are_not_one_long_one(site):
+    """A job fails four times and succeeds. Ten minutes later, another fails once."""
+    await storm(site, jobs=1)
+    await site.wait("t", count=3)
+    site.is_fixed.set()
+    await site.wait("t", count=10)
+    site.is_fixed.clear()
+    await site.app.send("t", {"number": 0})
+    await site.settle("t")
+    (found,) = await site.fleet.findings()
+    assert (found.severity, found.since >= START + 780) == ("info", True)
+
+
+@pytest.mark.parametrize("padding", range(3))
+async def test_a_long_error_in_another_script_is_readable(site, padding):
+    """Only the start of its record is read, which can end in the middle of an escape."""
+    await storm(site, errors=[ValueError("x" * 2 * padding + "\N{EURO SIGN}" * 1000)])
+    (found,) = await site.fleet.findings()
+    assert found.detail.endswith("\N{EURO SIGN}" * 100)
+
+
+async def test_late_task_schedules_are_reported_together(site):
+    """No worker has ever declared their task, which is a second finding."""
+    task = site.app.task(site.hang, name="t")
+    for name, every in (("b", 60), ("a", 120), ("later", 9999)):
+        await task.bind().schedule(name, every=every)
+    await site.clock.advance(600)
+    found = {each.code: (each.subject.name, each.count) for each in await site.fleet.findings()}
+    assert found == {"schedule.late": ("b", 2), "schedule.undeclared": ("a", 1)}
+
+
+async def test_slow_jobs_and_unread_messages_are_counted(site):
+    """Only the first hundred messages of a topic are read."""
+
+    @site.app.workflow(name="flow")
+    async def flow() -> None:
+        await current_job().wait_for("go", bool)
+
+    await site.app.enqueue_many(
+        [site.app.task(site.hang, name="t", visibility_timeout=180).bind()] * 3
+    )
+    ref = await flow.enqueue()
+    for number in range(101):
+        await ref.send("bids", number)
+    await site.start()
+    await site.called(3)
+    await site.wait("flow")
+    found = {each.code: (each.count, each.is_lower_bound) for each in await site.fleet.findings()}
+    assert found == {"job.slow": (3, False), "job.unread": (100, True)}
+
+
+async def test_a_worker_reports_no_setbacks_until_there_are_some(site):
+    """Successes and a few snoozes cost no record. A failure reports no such snooze either."""
+
+    @site.app.task(name="t", max_attempts=1)
+    async def task(action: str) -> None:
+        site.call({"snooze": Snooze(600), "fail": KeyError()}.get(action))
+
+    await site.start()
+    await site.app.enqueue_many([task.bind("succeed"), task.bind("snooze")])
+    await site.wait("t", count=1)
+    assert [each async for each in Records(site.store).scan("chore/setbacks/")] == []
+    await task.enqueue("fail")
+    await site.wait("t", count=1)
+    assert await codes(site, max_age=1) == [("queue.dead", "info")]

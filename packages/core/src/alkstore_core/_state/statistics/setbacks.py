@@ -37,6 +37,7 @@ LATE_S: Final = 60
 """A job is taken to have stopped snoozing if it has not done so again this long after its time."""
 
 _LINE: Final = 200
+_LAST_ESCAPE: Final = re.compile(r"\\+\w{0,5}$")
 _NUMBER_OR_ID: Final = re.compile(r"\b[\w-]*\d[\w-]*")
 
 
@@ -52,8 +53,8 @@ class Failures:
     """The successes after the last failure, up to `RECOVERED`."""
     is_final: bool
     """False if the last failure is known to be retried."""
-    is_requested: bool
-    """Whether the function asked for every retry without having caught an error."""
+    is_expected: bool
+    """Whether the function only asks for retries, or catches the failures of its steps."""
     pattern: str
     """A digest of the commonest `error_pattern`."""
     pattern_count: int
@@ -106,7 +107,7 @@ async def read_examples(records: Records, failures: Iterable[Failures]) -> dict[
     for start in range(0, len(wanted), PAGE):
         for stored, _ in await records.reader().get_previews(wanted[start : start + PAGE], READ):
             error = fields_of(stored.value)["error"]
-            text = error.removeprefix('"') if isinstance(error, TruncatedJson) else error
+            text = _start_of(error) if isinstance(error, TruncatedJson) else error
             found[names[stored.key]] = first_line(text)
     return found
 
@@ -121,6 +122,11 @@ def error_pattern(error: str) -> str:
     return _NUMBER_OR_ID.sub("#", first_line(error))
 
 
+def _start_of(truncated: str) -> str:
+    """Decode a JSON string that lacks its end, without an escape that may have been cut."""
+    return str(json.loads(_LAST_ESCAPE.sub("", truncated) + '"'))
+
+
 def _merged(reports: list[Failures]) -> Failures:
     reports.sort(key=lambda each: each.at, reverse=True)
     latest = [each for each in reports if each.at >= reports[0].at - LATEST_S]
@@ -128,8 +134,8 @@ def _merged(reports: list[Failures]) -> Failures:
     for each in latest:
         counts[each.pattern] += each.pattern_count
     commonest = max(latest, key=lambda each: counts[each.pattern])
-    is_requested = all(each.is_requested for each in latest)
-    return evolve(latest[0], example=commonest.example, is_requested=is_requested)
+    is_expected = all(each.is_expected for each in latest)
+    return evolve(latest[0], example=commonest.example, is_expected=is_expected)
 
 
 def _decoded(kind: type[T], value: dict[str, Any]) -> T:

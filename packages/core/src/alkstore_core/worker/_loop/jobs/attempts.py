@@ -73,7 +73,9 @@ class Attempts:
             self._end(run, None)
             return
         if self._slots.hung and self._slots.keeps_hanging(job.id):
-            self._end(run, Retry("earlier attempts timed out and their threads are still running"))
+            retry = Retry("earlier attempts timed out and their threads are still running")
+            retry.__cause__ = TimeoutError()  # Without a cause, findings take it for a poll.
+            self._end(run, retry)
             return
         if executor.has_middlewares:
             attempt_under_way.set(Attempt(job.attempts, None, run.ending, run.steps))

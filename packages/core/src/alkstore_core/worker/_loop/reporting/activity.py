@@ -141,7 +141,7 @@ class Activity:
         job, outcome = run.job, decision.outcome
         if outcome is Outcome.ACKED or outcome is Outcome.SETTLED:
             outcome = run.handle._settled_as  # type: ignore[assignment]  # noqa: SLF001
-        failed_steps = self._count_steps(run, is_final=outcome != Outcome.RELEASED)
+        failed_steps = self._count_steps(run, outcome)
         if outcome == "acked":
             self.succeeded(run)
         elif outcome in {Outcome.RETRIED, Outcome.DEAD}:
@@ -176,14 +176,15 @@ class Activity:
             self.keep(attempt_record(job, "failed", span, None, KEEP_S))
         return error_key(job) if run.ref and decision.failure else ""
 
-    def _count_steps(self, run: Run, *, is_final: bool) -> int:
+    def _count_steps(self, run: Run, outcome: Outcome) -> int:
         """Count the failed attempts of a run's steps, and return their number."""
         totals, mark = self.totals[run.job.queue], self.mark()
-        before = totals.failed
+        before, has_failed = totals.failed, outcome in {Outcome.RETRIED, Outcome.DEAD}
         for each in run.steps:
             if each.kind == "failed":
                 totals.failed += 1
-                self.setbacks.failed(run.job.queue, each, mark, is_final=is_final)
+                setback = each._replace(used=0) if has_failed else each
+                self.setbacks.failed(run.job.queue, setback, mark, is_final=bool(each.used))
             elif each.kind == "snoozed":
                 self.setbacks.snoozed(run.job, each, mark)
             else:

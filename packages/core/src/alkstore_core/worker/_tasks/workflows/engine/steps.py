@@ -332,8 +332,9 @@ async def _failed(point: Checkpoint, error: Exception, options: StepOptions) -> 
         point.defer(point.write("tries", **kept, **wait))
         point.park(delay)
     stored, _ = keep_error(point, job, decision.failure, decision.message)
-    workflow.run.steps.append(failure_of(error, decision.message, stored.key))
     is_final = decision.outcome is Outcome.DEAD
+    setback = failure_of(error, decision.message, stored.key)
+    workflow.run.steps.append(setback._replace(used=tries if is_final else 0))
     _log.warning(
         "%s: job %d: %s failed (attempt %d of %d), %s: %s",
         *(workflow.run.route.executor.label, job.id, point, tries, job.max_attempts),
