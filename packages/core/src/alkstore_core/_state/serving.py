@@ -35,6 +35,8 @@ class Server:
     seen_at: int
     id: str
     stopping: bool = False
+    retiring: bool = False
+    """Whether it starts no more jobs, because its process is to be replaced."""
     queues: Collection[str] = ()
     """The stored queues that it serves, apart from those that follow from `tasks`."""
     tasks: dict[str, str | None] = Factory(dict)

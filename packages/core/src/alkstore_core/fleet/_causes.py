@@ -114,7 +114,7 @@ class Causes:
         limits = self._limits(task, takers)
         if reached := [cause for cause, is_reached in limits if is_reached]:
             return reached
-        if all(each.busy or queue in each.full for each in takers):
+        if all(each.busy or each.retiring or queue in each.full for each in takers):
             return [self._crowded(queue, takers)]
         # A limit that lets many jobs through has room for a moment whenever one of them ends.
         if limits and is_late:
@@ -128,7 +128,7 @@ class Causes:
         running, named = Counter[str](), self._named_queue(queue)
         for worker in self.takers[queue]:
             # A limit that is reached counts the jobs of one task, or those of one named queue.
-            whose = None if worker.busy else worker.full.get(queue, (None,))[0]
+            whose = None if worker.busy or worker.retiring else worker.full.get(queue, (None,))[0]
             for other, count in worker.running.items():
                 is_rival = whose == "queue" and named and self._named_queue(other) == named
                 if whose is None or other == queue or is_rival:
@@ -167,6 +167,9 @@ class Causes:
         return found
 
     def _crowded(self, queue: str, takers: list[Server]) -> Cause:
+        if not (takers := [each for each in takers if not each.retiring]):
+            text = "a new process: its workers are to be replaced once their running jobs end"
+            return Cause("workers_busy", text, "cancel any that hang, or start another worker")
         if not (full := [each.full[queue] for each in takers if not each.busy]):
             slots = sum(each.busy or 0 for each in takers)
             text = f"a free slot: all its workers are busy ({slots} of {slots} slots)"

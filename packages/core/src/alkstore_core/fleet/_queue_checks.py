@@ -44,7 +44,7 @@ async def check_queues(scope: Scope) -> list[FleetFinding]:
         if name in claims:
             found += _check_claim(scope, subject, claims[name], causes)
         if name in dead:
-            found.append(_check_dead(subject, deaths[name], dead[name]))
+            found.append(_check_dead(subject, deaths[name], dead[name], scope.seen.at))
     return found
 
 
@@ -74,7 +74,7 @@ async def check_blocked(scope: Scope) -> list[FleetFinding]:
     return found
 
 
-def _check_dead(subject: Subject, deaths: list[Death], count: int) -> FleetFinding:
+def _check_dead(subject: Subject, deaths: list[Death], count: int, now: int) -> FleetFinding:
     found = FleetFinding(
         subject=subject,
         code="queue.dead",
@@ -85,11 +85,12 @@ def _check_dead(subject: Subject, deaths: list[Death], count: int) -> FleetFindi
     )
     if not deaths:
         return found  # They have been redriven or deleted meanwhile.
-    example = commonest(deaths)
+    example, last_at = commonest(deaths), max(deaths).at
+    text = f"{found.text}, the last from {age(now - last_at)} ago"
     return evolve(
         found,
-        text=f"{found.text} ({example.error})" if example.error else found.text,
-        last_at=max(deaths).at,
+        text=f"{text} ({example.error})" if example.error else text,
+        last_at=last_at,
         detail=example.error,
         example_id=example.job_id,
     )

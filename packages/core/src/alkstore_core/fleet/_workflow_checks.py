@@ -110,17 +110,19 @@ async def _check_messages(scope: Scope) -> list[FleetFinding]:
     """Report each queue's topic with the oldest message that its job does not get to."""
     backlogs = await sample_backlogs(scope.records, scope.seen.at - scope.max_age)
     reasons = await explain(scope.store, [each.job for each in backlogs])
-    first: dict[str, tuple[Backlog, WaitReason | None]] = {}
+    queues: dict[str, list[tuple[Backlog, WaitReason | None]]] = {}
     for each, reason in zip(backlogs, reasons, strict=True):
         if each.count >= PILE or (reason and reason.kind == "signal"):
-            first.setdefault(each.job.queue, (each, reason))
+            queues.setdefault(each.job.queue, []).append((each, reason))
     found = []
-    for queue, subject in (await scope.subjects(first)).items():
-        each, reason = first[queue]
+    for queue, subject in (await scope.subjects(queues)).items():
+        (each, reason), *others = queues[queue]
         count = f"{'at least ' * each.is_lower_bound}{some(each.count, 'message')}"
         detail = f"job {each.job.id} has {count} on topic {each.topic!r}"
         detail += f", unread for up to {age(scope.seen.at - each.since)}"
         detail += f", and waits for {reason.text:.1000}" if reason else ""
+        if jobs := {other.job.id for other, _ in others} - {each.job.id}:
+            detail += f" (and at least {some(len(jobs), 'more job')} like it)"
         found.append(
             FleetFinding(
                 subject=subject,
@@ -128,8 +130,8 @@ async def _check_messages(scope: Scope) -> list[FleetFinding]:
                 severity="info",
                 text=f"{subject} leaves messages unread: {detail}",
                 detail=detail,
-                count=each.count,
-                is_lower_bound=each.is_lower_bound,
+                count=each.count + sum(other.count for other, _ in others),
+                is_lower_bound=each.is_lower_bound or bool(others),
                 since=each.since,
                 advice="check that the sender and the workflow use the same topic, or cancel it",
                 commands=(f"cancel {subject.operand} {each.job.id}",),

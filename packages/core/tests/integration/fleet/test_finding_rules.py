@@ -7,7 +7,7 @@ from datetime import timedelta
 
 import pytest
 from click.testing import CliRunner
-from fleet_rig import START
+from fleet_rig import START, running
 from incident_site import Site
 from prometheus_client import CollectorRegistry
 from waiting import until
@@ -16,6 +16,7 @@ from alkstore_core import (
     DatabaseError,
     InvalidArgument,
     ManualClock,
+    QueueOpts,
     Retry,
     Snooze,
     current_job,
@@ -28,7 +29,8 @@ from alkstore_core.fleet import FleetFinding, Subject
 from alkstore_core.fleet._failure_checks import _find_spell
 from alkstore_core.prometheus import WorkerMetrics
 from alkstore_core.prometheus._families import findings_family
-from alkstore_core.worker import TaskFailed
+from alkstore_core.worker import TaskFailed, Worker
+from alkstore_core.worker._loop.jobs.budget import JobBudget
 from alkstore_core.worker._loop.reporting import reporter
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)
@@ -105,7 +107,7 @@ async def test_failures_are_information_until_they_have_lasted(site):
     assert await codes(site) == [("queue.failing", "info")]
     await site.wait("t", count=11)
     (found,) = await site.fleet.findings(max_age=timedelta(minutes=5))
-    assert (found.severity, found.count, found.since) == ("warning", 5, START)
+    assert (found.severity, found.count, found.since) == ("warning", site.calls["all"], START)
 
 
 @pytest.mark.parametrize("remedy", ["run_now", "cancel"])
@@ -150,7 +152,7 @@ async def test_the_error_is_the_commonest_of_all_workers(site):
     site.new_release()
     await storm(site, 1, [OSError("rare")])
     (found,) = await site.fleet.findings()
-    assert found.detail.startswith("ValueError: no order")
+    assert (found.detail[:20], found.since) == ("ValueError: no order", START)
 
 
 async def test_a_retry_after_a_caught_error_is_a_warning(site):
@@ -464,7 +466,7 @@ async def test_late_task_schedules_are_reported_together(site):
 
 
 async def test_slow_jobs_and_unread_messages_are_counted(site):
-    """Only the first hundred messages of a topic are read."""
+    """Only the first hundred messages of a topic are read. Those of all jobs add up."""
 
     @site.app.workflow(name="flow")
     async def flow() -> None:
@@ -476,11 +478,12 @@ async def test_slow_jobs_and_unread_messages_are_counted(site):
     ref = await flow.enqueue()
     for number in range(101):
         await ref.send("bids", number)
+    await (await flow.enqueue()).send("bids", 0)
     await site.start()
     await site.called(3)
     await site.wait("flow")
     found = {each.code: (each.count, each.is_lower_bound) for each in await site.fleet.findings()}
-    assert found == {"job.slow": (3, False), "job.unread": (100, True)}
+    assert found == {"job.slow": (3, False), "job.unread": (101, True)}
 
 
 async def test_a_worker_reports_no_setbacks_until_there_are_some(site):
@@ -497,3 +500,21 @@ async def test_a_worker_reports_no_setbacks_until_there_are_some(site):
     await task.enqueue("fail")
     await site.wait("t", count=1)
     assert await codes(site, max_age=1) == [("queue.dead", "info")]
+
+
+async def test_a_process_that_waits_to_be_replaced_is_the_cause_of_a_backlog(site):
+    """It has reached its limit of jobs, so it starts no more although it has free slots."""
+
+    async def handle(_) -> None:
+        await site.hang()
+
+    queue = site.store.queue("q", QueueOpts(visibility_timeout_s=180))
+    worker = Worker(site.store, "q", handle, concurrency=5)
+    worker.share_budget(JobBudget(1))
+    await queue.enqueue_many(range(2))
+    async with running(worker):
+        await site.called(1)
+        await site.wait(count=1)
+        (found,) = await site.fleet.findings(max_age=55)
+        site.is_fixed.set()
+    assert "are to be replaced once their running jobs end; running now: 1 of" in found.text

@@ -135,7 +135,9 @@ def _merged(reports: list[Failures]) -> Failures:
         counts[each.pattern] += each.pattern_count
     commonest = max(latest, key=lambda each: counts[each.pattern])
     is_expected = all(each.is_expected for each in latest)
-    return evolve(latest[0], example=commonest.example, is_expected=is_expected)
+    # A new process knows only of its own failures.
+    since = min(each.since for each in latest if each is latest[0] or not each.successes)
+    return evolve(latest[0], since=since, example=commonest.example, is_expected=is_expected)
 
 
 def _decoded(kind: type[T], value: dict[str, Any]) -> T:

@@ -155,8 +155,7 @@ class CurrentJob(Branching, Conversing):
         if (context := self._context) is not None:
             text = None if message is None else storable_error(message)
             context.progress = (min(float(fraction), 1.0), text)
-            if not (context.progress_queued or context.overdue):
-                context.progress_queued = True
+            if not context.overdue:
                 context.progressed()
 
     async def once(self, tx: object, name: str = "") -> bool:

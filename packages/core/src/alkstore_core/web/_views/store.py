@@ -80,6 +80,7 @@ class StorePages:
             seen=seen,
             attention=by_task(attention),
             retrying={(q.kind, q.name) for q in parts_of(seen) if q.retrying},
+            dying={(q.kind, q.name) for q in parts_of(seen) if q.stats.dead},
             listed_schedules={*(t.name for t in periodic), *(s.name for s in seen.schedules)},
             held={each.subject.name: each.count for each in attention if each.code == "queue.held"},
             uncounted=await uncounted_failures(

@@ -207,6 +207,7 @@ class Loop(Runner):
         :meta private:
         """
         self._dispatcher.budget = budget
+        self._activity.is_retiring = lambda: not budget.left
 
     def _member(self) -> Member:
         """Return what a `Pool` needs to divide one concurrency limit among the shards' loops."""

@@ -47,6 +47,8 @@ class Activity:
     reached: Callable[[Route | None], tuple[str, int] | None]
     """Returns the owner and size of a concurrency limit that holds up a route, or the worker."""
     stopping: bool = False
+    is_retiring: Callable[[], bool] = bool
+    """Returns whether its process starts no more jobs, and ends once the running ones have."""
     routing: dict[str, Any] = Factory(dict)
     """What a worker of tasks adds to `describe`."""
     totals: dict[str, Totals] = Factory(lambda: defaultdict(Totals))
@@ -99,6 +101,7 @@ class Activity:
         return {
             "id": self.worker_id,
             "stopping": self.stopping,
+            "retiring": self.is_retiring(),
             "queues": [
                 r.queue for r in routes if not is_queue_of(r.executor.task_name or "", r.queue)
             ],
