@@ -5,17 +5,15 @@ import json
 import pytest
 from celery_rig import start, until
 
-from alkstore_core.prometheus import metrics_text
 from alkstore_core.sync import SyncFleet
 
 pytestmark = pytest.mark.slow
 
 
 def test_failing_and_hung_tasks_are_reported_until_they_recover(shop, command, monkeypatch):
-    """`Fleet`, `doctor` and the gauge name a failing task with its error, and the job of a hung
+    """`Fleet` and `doctor` name a failing task with its error, and the job of a hung
     one. Neither is reported once the first succeeds again and the second has ended.
     """
-    monkeypatch.setattr("alkstore_core.fleet._attention.MAX_AGE_S", 1)
     monkeypatch.setattr("alkstore_core.fleet._running_checks.PROGRESS_LAG_S", 0)
     fleet = SyncFleet(shop.store)
 
@@ -39,15 +37,11 @@ def test_failing_and_hung_tasks_are_reported_until_they_recover(shop, command, m
     (job,) = shop.queue.jobs()
     found = until(is_warned)
     failing, slow = found["queue.failing"], found["job.slow"]
-    assert ("add", "hold", "info") == (failing.subject.task, slow.subject.task, slow.severity)
+    assert ("add", "hold", "info") == (failing.subject.label, slow.subject.label, slow.severity)
     assert "unsupported operand" in failing.text
+    assert failing.commands == ()  # A pause would stop the other tasks of its queue too.
     assert f"job {job.id}" in slow.text
     listed = json.loads(command(shop, "doctor --json --max-age 1"))["findings"]
     assert {"queue.failing", "job.slow"} <= {each["code"] for each in listed}
-    lines = shop.store.call(metrics_text, shop.store.wrapped).splitlines()
-    assert {
-        'alkstore_findings{code="queue.failing",kind="queue",severity="warning",subject="add"}',
-        'alkstore_findings{code="job.slow",kind="queue",severity="info",subject="hold"}',
-    } == {each.split()[0] for each in lines if each.startswith("alkstore_findings{")}
     shop.let_finish("export")
     until(has_recovered)

@@ -38,8 +38,6 @@ FAILURES_PER_SUCCESS: Final = 1.5
 MANY_RETRIES: Final = 100
 STEADY: Final = 20
 """Fewer failures with a success between them may be unrelated."""
-RUNS_PER_JOB: Final = 20
-"""A workflow starts again after each wait. So many starts without an end count as one live job."""
 
 
 class _Spell(NamedTuple):
@@ -50,6 +48,7 @@ class _Spell(NamedTuple):
     """The last minute with a failure."""
     failed: int
     attempts: int
+    unit: str = "attempts"
 
 
 async def check_setbacks(scope: Scope) -> list[FleetFinding]:
@@ -80,24 +79,26 @@ async def _check_failing(
     for name, subject in (await scope.subjects(names)).items():
         queue = scope.queues.get(_stored_queue(subject))
         minutes = {at: each for at, each in series[name].items() if at >= now - KEEP_S}
-        deaths = _find_spell({at: _as_jobs(each) for at, each in minutes.items()}, 0)
-        if spell := _find_spell(minutes, queue.stats.processing if queue else 0) or deaths:
-            latest = _latest(name, spell, failures.get(name), now)
-            if _goes_on(latest, queue, now):
-                since, is_expected = (
-                    _since(spell, latest, minutes),
-                    latest.is_expected and not deaths,
-                )
-                latest = evolve(latest, since=since, is_expected=is_expected)
-                own = None if is_shared(name) else queue
-                found.append(_failing(scope, subject, spell, latest, own, errors.get(name, "")))
+        attempts = _find_spell(minutes, queue.stats.processing if queue else 0)
+        deaths = _find_deaths(minutes)
+        if not (spell := attempts or deaths):
+            continue
+        if _goes_on(latest := _latest(name, spell, failures.get(name), now), queue, now):
+            # Workflows that wait for days can die long before the first of them succeeds.
+            waiting = queue.stats.delayed - queue.retrying if queue else 0
+            most_die = deaths is not None and deaths.failed > waiting
+            is_expected = (latest.is_expected or not attempts) and not most_die
+            latest = evolve(latest, since=_since(spell, latest, minutes), is_expected=is_expected)
+            own = None if is_shared(name) else queue
+            found.append(_failing(scope, subject, spell, latest, own, errors.get(name, "")))
     return found
 
 
-def _as_jobs(minute: Totals) -> Totals:
-    """Count jobs instead of attempts. If most of them die, it is no matter how far they get."""
-    started = minute.started // RUNS_PER_JOB
-    return Totals(succeeded=minute.succeeded, failed=minute.dead, started=started)
+def _find_deaths(minutes: Mapping[int, Totals]) -> _Spell | None:
+    """Like `_find_spell` for whole jobs. Workflows can pass many waits and still all die."""
+    jobs = {at: Totals(succeeded=each.succeeded, failed=each.dead) for at, each in minutes.items()}
+    spell = _find_spell(jobs, 0)
+    return spell and spell._replace(unit="jobs that ended")
 
 
 def _find_spell(minutes: Mapping[int, Totals], running: int) -> _Spell | None:
@@ -128,7 +129,7 @@ def _latest(name: str, spell: _Spell, reported: Failures | None, now: int) -> Fa
         at=at,
         successes=0,
         is_final=True,
-        is_expected=False,
+        is_expected=True,  # The jobs may only poll.
         pattern="",
         pattern_count=0,
         example="",
@@ -166,7 +167,7 @@ def _failing(
 ) -> FleetFinding:
     since = latest.since
     is_certain = latest.at - since >= scope.max_age and not latest.is_expected
-    text = f"{subject} has failed in {spell.failed} of its last {spell.attempts} attempts"
+    text = f"{subject} has failed in {spell.failed} of its last {spell.attempts} {spell.unit}"
     text += f", for {age(scope.seen.at - since)}"
     retrying = queue if queue and queue.retrying else None
     text += f", with {_retries(retrying)}" if retrying else ""

@@ -96,7 +96,7 @@ def test_most_attempts_of_the_latest_minutes_must_fail(url, minutes, running, sp
         for n, (succeeded, failed, started) in enumerate(minutes)
     }
     found = _find_spell(totals, running)
-    assert (found and (found.first - START, found.last - START, *found[2:])) == spell
+    assert (found and (found.first - START, found.last - START, *found[2:4])) == spell
 
 
 async def test_failures_are_information_until_they_have_lasted(site):
@@ -152,27 +152,28 @@ async def test_the_error_is_the_commonest_of_all_workers(site):
     site.new_release()
     await storm(site, 1, [OSError("rare")])
     (found,) = await site.fleet.findings()
-    assert (found.detail[:20], found.since) == ("ValueError: no order", START)
+    assert found.detail.startswith("ValueError: no order")
 
 
-async def test_a_retry_after_a_caught_error_is_a_warning(site):
-    """Only a `Retry` that no error has caused may be a poll."""
+@pytest.mark.parametrize(("polls", "severity"), [(1, "warning"), (4, "info")])
+async def test_a_retry_after_a_caught_error_is_a_warning(site, polls, severity):
+    """Only a `Retry` that no error has caused may be a poll. The majority decides."""
     error = Retry("later")
     error.__context__ = ConnectionError()
-    await storm(site, errors=[error])
+    await storm(site, errors=[*[Retry("poll")] * polls, *[error] * 4])
     await site.wait("t")
-    assert await codes(site) == [("queue.failing", "warning")]
+    assert await codes(site) == [("queue.failing", severity)]
 
 
 async def test_failures_on_an_older_worker_are_reported_without_their_error(site):
-    """Such a worker writes only the history."""
+    """Such a worker writes only the history, which does not tell a failure from a poll."""
     await storm(site)
     await site.wait("t")
     await site.stop()
     async for stored in Records(site.store).scan("chore/setbacks/"):
         await Records(site.store).reader().delete_record(stored.key, None)
     (found,) = await site.fleet.findings()
-    assert (found.code, found.severity, found.detail) == ("queue.failing", "warning", "")
+    assert (found.code, found.severity, found.detail) == ("queue.failing", "info", "")
 
 
 async def test_each_failure_of_a_step_counts_once(site):
@@ -518,3 +519,18 @@ async def test_a_process_that_waits_to_be_replaced_is_the_cause_of_a_backlog(sit
         (found,) = await site.fleet.findings(max_age=55)
         site.is_fixed.set()
     assert "are to be replaced once their running jobs end; running now: 1 of" in found.text
+
+
+async def test_a_few_deaths_among_many_waiting_workflows_are_no_warning(site):
+    """None can have succeeded yet, so the only jobs that have ended are dead."""
+
+    @site.app.workflow(name="t", max_attempts=1)
+    async def flow(number: int) -> None:
+        await current_job().step("check", site.call, None if number else KeyError())
+        await current_job().sleep("trial", "1d")
+
+    await site.start()
+    async for _ in site.minutes("t", count=10):
+        await site.app.enqueue_many([flow.bind(number) for number in range(3)])
+    found = {each.code: each for each in await site.fleet.findings()}["queue.failing"]
+    assert (found.severity, "of its last 10 jobs that ended" in found.text) == ("info", True)

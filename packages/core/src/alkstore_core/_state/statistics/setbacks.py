@@ -54,7 +54,7 @@ class Failures:
     is_final: bool
     """False if the last failure is known to be retried."""
     is_expected: bool
-    """Whether the function only asks for retries, or catches the failures of its steps."""
+    """Whether the function mostly asks for retries, or catches the failures of its steps."""
     pattern: str
     """A digest of the commonest `error_pattern`."""
     pattern_count: int
@@ -134,10 +134,7 @@ def _merged(reports: list[Failures]) -> Failures:
     for each in latest:
         counts[each.pattern] += each.pattern_count
     commonest = max(latest, key=lambda each: counts[each.pattern])
-    is_expected = all(each.is_expected for each in latest)
-    # A new process knows only of its own failures.
-    since = min(each.since for each in latest if each is latest[0] or not each.successes)
-    return evolve(latest[0], since=since, example=commonest.example, is_expected=is_expected)
+    return evolve(latest[0], example=commonest.example, is_expected=commonest.is_expected)
 
 
 def _decoded(kind: type[T], value: dict[str, Any]) -> T:

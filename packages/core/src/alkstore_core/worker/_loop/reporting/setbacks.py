@@ -149,13 +149,14 @@ def _report(name: str, failing: _Failing, offset: float) -> Failures:
     # The history has no successes of steps. Those of a large `map` may fail often, yet get through.
     gets_through = 2 * (len(latest) - len(failed)) >= len(failed)
     is_caught = 2 * sum(each.used for each in failed) >= len(failed)
+    is_requested = 2 * sum(each.is_requested for each in failed) > len(failed)
     return Failures(
         name=name,
         since=round(failing.since + offset),
         at=round(failing.at + offset),
         successes=RECOVERED if gets_through else min(max(failing.successes, 0), RECOVERED),
         is_final=failing.is_final,
-        is_expected=is_caught or all(each.is_requested for each in failed),
+        is_expected=is_caught or is_requested,
         pattern=keys.digest(pattern),
         pattern_count=count,
         example=next(each.record for each in reversed(latest) if each.text == pattern),
