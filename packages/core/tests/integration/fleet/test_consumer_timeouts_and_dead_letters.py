@@ -211,6 +211,8 @@ async def test_a_hung_function_does_not_keep_a_consumer_from_its_lock(desk, stor
             await desk.fleet.release_lock(lock.name, lock.token)
             await wait_out(clock, 10)
             await until(lambda: "lost its lock" in caplog.text)
+            # The timeout counts from the moment at which the holder's own tasks end.
+            await until(lambda: "report state" not in {t.get_name() for t in asyncio.all_tasks()})
             await until(lambda: len(clock._sleepers) == 1)  # Only the standby's poll is left.
             await wait_out(clock, 10)
             await sleeps_until(clock, clock.now() + 10)
