@@ -19,7 +19,7 @@ in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 async def findings(store):
     """Return the severity of each finding about streams, by code."""
     found = await Fleet(store).findings()
-    return {each.code: each.severity for each in found}
+    return {each.code: each.severity for each in found if each.subject.kind == "stream"}
 
 
 async def test_lag_counts_only_the_streams_own_events(desk, store, clock):
