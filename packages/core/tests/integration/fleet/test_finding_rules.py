@@ -416,7 +416,8 @@ async def test_jobs_that_die_of_their_own_retries_are_a_warning(site):
     """A bare `Retry` may be a poll, but not one that works."""
     await storm(site, errors=[Retry("HTTP 503")], max_attempts=8)
     await site.wait("t", count=8)
-    assert ("queue.failing", "warning") in await codes(site)
+    # With the shortest backoffs, the attempts span only about two minutes.
+    assert ("queue.failing", "warning") in await codes(site, max_age=60)
 
 
 @pytest.mark.parametrize("attempts", [1, 2])
