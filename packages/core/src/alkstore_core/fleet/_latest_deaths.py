@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._state.queue_counts import fair_share
 from alkstore_core._state.raised import list_raised, raised_pages, raised_queues
+from alkstore_core._state.statistics.setbacks import error_pattern, first_line
 from alkstore_core._store.records import Records
 from alkstore_core.integers import I64_MAX
 
@@ -22,8 +22,6 @@ MOST_SEARCHED: Final = 20_000
 
 A long workflow or a delayed job can die long after those with higher ids.
 """
-_LINE: Final = 200
-_NUMBER_OR_ID: Final = re.compile(r"\b[\w-]*\d[\w-]*")
 
 
 class Death(NamedTuple):
@@ -43,7 +41,7 @@ async def latest_deaths(store: Store, counts: Mapping[str, int]) -> dict[str, li
     for queue in (await raised_queues(store)).intersection(counts):
         kept = await _kept_failures(store, queue, counts[queue])
         found[queue] = sorted([*found[queue], *kept])[-SAMPLE:]
-    return {q: [Death(at, id_, _line(error)) for at, id_, error in found[q]] for q in counts}
+    return {q: [Death(at, id_, first_line(error)) for at, id_, error in found[q]] for q in counts}
 
 
 async def _kept_failures(store: Store, queue: str, count: int) -> list[Death]:
@@ -56,7 +54,7 @@ def commonest(deaths: Iterable[Death]) -> Death:
     """Return the latest death with the commonest error, ignoring numbers and ids in the text."""
     similar = defaultdict(list)
     for death in sorted(deaths, reverse=True):
-        similar[_NUMBER_OR_ID.sub("#", death.error)].append(death)
+        similar[error_pattern(death.error)].append(death)
     return max(similar.values(), key=len)[0]
 
 
@@ -79,7 +77,3 @@ async def _near_end(read: Callable[[int], Awaitable[list[tuple[int, str]]]], cou
         else:
             return guess
     return low
-
-
-def _line(error: str) -> str:
-    return error.lstrip()[:_LINE].partition("\n")[0]
