@@ -117,7 +117,7 @@ async def _queues(
     listed |= activity.queues
     live = await names.live_tasks() if idle_tasks else ()
     idle = {names.defaults.get(task, task) for task in live}
-    pairs = await names.pairs(listed | idle)
+    pairs = await names.pairs(listed | idle, sampled=True)
     busy = {pairs.get(name, (name,))[0] for name in names.stored}
     idle = {name for name in idle if pairs.get(name, (name,))[0] not in busy}
     by_task: dict[str, list[QueueOverview]] = defaultdict(list)

@@ -95,18 +95,24 @@ class TaskNames:
         """The names of the queues that workers have registered: each `QUEUE` in `TASK@QUEUE`."""
         return {queue.rpartition("@")[2] for queue in self.declared}
 
-    async def pairs(self, queues: Iterable[str]) -> dict[str, tuple[str, str]]:
+    async def pairs(
+        self, queues: Iterable[str], *, sampled: bool = False
+    ) -> dict[str, tuple[str, str]]:
         """Map stored queue names to (task, named queue), omitting those that are no such pair.
 
         If a task defaults to a named queue, the queue with the task's bare name maps to that named
-        queue too, because workers treat its jobs that way.
+        queue too, because workers treat its jobs that way. An undeclared pair needs `has_task_job`,
+        or with `sampled`, `with_task_jobs`.
         """
         stored_as = {queue: self.defaults.get(queue, queue) for queue in queues}
         found = {queue: split_task_queue(name) for queue, name in stored_as.items()}
         unproven = {
             q for q, (_, named) in found.items() if named and stored_as[q] not in self.declared
         }
-        unproven -= await self.with_task_jobs(unproven)
+        if sampled:
+            unproven -= await self.with_task_jobs(unproven)
+        else:
+            unproven = {queue for queue in unproven if not await self.has_task_job(queue)}
         return {
             q: (task, named) for q, (task, named) in found.items() if named and q not in unproven
         }
@@ -138,13 +144,19 @@ class TaskNames:
         return sorted({*self.stored.difference(pairs), *parts, *self.defaults, *self.named_queues})
 
     async def has_task_job(self, queue: str) -> bool:
-        """Return whether `with_task_jobs` includes a queue."""
-        return bool(await self.with_task_jobs((queue,)))
+        """Return whether a queue's first job has a ref header, which marks it as a task's job.
+
+        Always false for a queue that has the name of a declared task.
+        """
+        if queue in self.defaults or queue not in self.stored:
+            return False
+        source = self.store.queue(queue)
+        return any(map(ref_of, await source.jobs(limit=1) or await source.dead_jobs(1)))
 
     async def with_task_jobs(self, queues: Iterable[str]) -> set[str]:
-        """Return the queues in which a sample job has a ref header, which marks a task's job.
+        """Like `has_task_job` for many queues in one statement, but judge each by any one job.
 
-        A queue with the name of a declared task is never included. Each queue is read only once.
+        Use it only for reports, because it can differ for a queue that also has plain jobs.
         """
         wanted = self.stored.intersection(queues).difference(self.defaults)
         if unread := sorted(wanted.difference(self._has_ref)):

@@ -67,7 +67,7 @@ class Causes:
     ) -> Causes:
         """Read the facts about these queues, in a number of queries that rarely depends on them."""
         names, servers = names or await TaskNames.read(records.store), await read_servers(records)
-        pairs, paused, usage = await names.pairs(queues), {}, {}
+        pairs, paused, usage = await names.pairs(queues, sampled=True), {}, {}
         if servers is not None and queues:
             paused = await read_paused(records)
             wanted = sorted({task_key(pairs.get(queue, (queue,))[0]) for queue in queues})

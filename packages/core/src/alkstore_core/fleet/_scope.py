@@ -54,7 +54,7 @@ class Scope:
     async def subjects(self, names: Collection[str]) -> dict[str, Subject]:
         """Work out what each stored queue or `shared_name` is: an outbox, a task or a queue."""
         queues = [name for name in names if not is_shared(name) and not outbox_behind(name)]
-        pairs = await self.names.pairs(queues)
+        pairs = await self.names.pairs(queues, sampled=True)
         # A task that no worker has declared yet is known only by its jobs.
         tasks = await self.names.with_task_jobs(queues) | self.names.defaults.keys()
         found = {}

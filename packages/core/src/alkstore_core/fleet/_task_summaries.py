@@ -102,7 +102,7 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
     paused, names = await read_paused(records), await TaskNames.read(store)
     live, servers = await names.live_tasks(), await read_servers(records) or ()
     defaults = {task: task for task in live} | names.defaults
-    pairs = await names.pairs(names.declared.union(defaults, names.stored))
+    pairs = await names.pairs(names.declared.union(defaults, names.stored), sampled=True)
     # A task that no worker has declared is known only by its jobs.
     unknown = names.stored.difference(defaults)
     for queue in sorted(

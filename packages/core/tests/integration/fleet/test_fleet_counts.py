@@ -8,6 +8,7 @@ from waiting import until
 
 from alkstore_core import App, EnqueueOpts
 from alkstore_core._state import queue_counts
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.overview import overview
@@ -124,3 +125,13 @@ async def test_the_statements_do_not_depend_on_the_failing_tasks(store, fleet, m
         codes = [each.code for each in found]
         assert (codes.count("queue.dead"), codes.count("queue.held")) == (3 * tasks, tasks)
     assert 0 < counts[0] == counts[1]
+
+
+@in_memory
+async def test_workers_judge_a_mixed_queue_by_its_first_job(store):
+    """A plain job of higher priority does not hide that an undeclared queue is a task's."""
+    await App(store).task(boom, name="t", queue="old").enqueue()
+    await store.queue("t@old").enqueue(1, EnqueueOpts(priority=9))
+    names = await TaskNames.read(store)
+    assert await names.has_task_job("t@old")
+    assert await names.pairs(["t@old"]) == {"t@old": ("t", "old")}
