@@ -33,21 +33,22 @@ def _measure(
     factories: dict[str, Factory],
     document: dict[str, Any],
 ) -> None:
-    """Add the rows of one measurement. Each round starts with a different library."""
-    measure = rows[0].part_of or rows[0].measure
+    """Add the rows that are measured together. Each round starts with a different entrant."""
 
-    def entrants(row: Row) -> list[tuple[str, str, str | None]]:
+    def entrants(row: Row) -> list[tuple[str, str, str | None, str]]:
         names = [name for name in (*OURS, *row.peers) if name in libraries]
-        if "workflows" in row.groups:  # Releases 0.1 and 0.2 have none.
+        # Releases 0.1 and 0.2 have no workflows, and 0.7 has no `keep_logs`.
+        if "workflows" in row.groups or "logs" in row.groups:
             names = [name for name in names if name != "baseline"]
-        return [(name, row.database(name), row.durability(name)) for name in names]
+        measure = row.part_of or row.measure
+        return [(name, row.database(name), row.durability(name), measure) for name in names]
 
     results: dict[Any, list[Any]] = {entrant: [] for row in rows for entrant in entrants(row)}
     for number in range(document["rounds"]):
         order = list(results)
         first = number % max(1, len(order))
         for entrant in order[first:] + order[:first]:
-            name, database, durability = entrant
+            name, database, durability, measure = entrant
             start, label = time.perf_counter(), f"{name} on {database}"
             reach = hosted if "hosted" in rows[0].groups else nullcontext
             # Django needs Postgres even if the jobs are stored elsewhere.
@@ -76,6 +77,7 @@ def _measure(
                 "lower_is_better": row.unit in LOWER_IS_BETTER,
                 "synchronous": {name: row.durability(name) for name in rounds},
                 "rounds": rounds,
+                "against": row.against and f"{row.engine}-{row.against}",
             }
         )
 
@@ -114,7 +116,7 @@ def _compare(rows: list[Row], args: argparse.Namespace) -> dict[str, Any]:
                 document["environment"] |= settings
         measurements: dict[str, list[Row]] = {}
         for row in rows:
-            measurements.setdefault(row.part_of or row.measure, []).append(row)
+            measurements.setdefault(row.part_of or row.against or row.measure, []).append(row)
         for group in measurements.values():
             _measure(group, libraries, factories, document)
     order = [row.name for row in rows]

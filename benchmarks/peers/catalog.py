@@ -33,7 +33,8 @@ class Row:
     """A comparison.
 
     `measure` names an entry of `measurements.MEASUREMENTS`, or a second figure of the entry that
-    `part_of` names. `--only` selects rows by name, engine or group.
+    `part_of` names. A row's rounds alternate with those of the measure that `against` names, and
+    the report gives their ratio. `--only` selects rows by name, engine or group.
     """
 
     engine: str
@@ -44,6 +45,7 @@ class Row:
     synchronous: str | None = "FULL"
     groups: Sequence[str] = ("queues",)
     part_of: str | None = None
+    against: str | None = None
 
     @property
     def name(self) -> str:
@@ -86,6 +88,7 @@ _hosted_row = partial(_task_row, "postgres", peers=_servers, groups=["tasks", "h
 _mixed_row = partial(_task_row, peers=["dramatiq"], groups=["tasks", "mixed"])
 _hosted_mix = partial(_mixed_row, "postgres", groups=["tasks", "mixed", "hosted"])
 _busy_row = partial(_hosted_mix, peers=(), unit="% of slots busy")
+_log_row = partial(_hosted_mix, peers=(), groups=["logs", "hosted"])
 ROWS += [
     _hosted_mix("hosted-mixed", "Mixed, 0 to 20 ms, hosted Postgres"),
     _hosted_mix("hosted-options", "Every job has an option, 0 to 20 ms, hosted Postgres"),
@@ -93,6 +96,10 @@ ROWS += [
     _mixed_row("sqlite", "mixed-empty", "Mixed and empty, SQLite"),
     _busy_row("hosted-retries", "5 % retries, 0 to 20 ms, hosted Postgres"),
     _busy_row("hosted-slow", "One task of 0.5 s, the others 0 to 20 ms, hosted Postgres"),
+    _log_row("hosted-lines", "Mixed, five log lines a job, hosted Postgres"),
+    _log_row(
+        "hosted-kept", "Mixed, five kept lines a job, hosted Postgres", against="hosted-lines"
+    ),
     _hosted_row("hosted-sleep", "Hosted Postgres, jobs of 0 to 20 ms"),
     _hosted_row("hosted-empty", "Hosted Postgres, empty jobs"),
 ]

@@ -23,6 +23,9 @@ from benchmarks.peers.task_measurements import JOBS, TASKS, in_process
 from benchmarks.peers.trial import Trial
 
 SLOW_S = 0.5
+LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
+
+logger = logging.getLogger("shop.orders")
 
 
 @dataclass(frozen=True)
@@ -37,11 +40,17 @@ class Mix:
     """This share of the jobs are retries, and as many fail. It needs alkstore on Postgres."""
     slow: bool = False
     """Whether the jobs of one task take `SLOW_S`."""
+    lines: int = 0
+    """Each job logs this many INFO lines, which a handler formats and writes to the null device."""
+    keep_logs: bool = False
+    """Whether alkstore also stores those lines."""
 
 
 def _declare(trial: Trial, mix: Mix, work: Callable[..., None]) -> Any:
     names = [f"task{number}" for number in range(TASKS)]
-    return import_module(trial.adapter).tasks(trial.url, names, work, option_every=mix.option_every)
+    return import_module(trial.adapter).tasks(
+        trial.url, names, work, option_every=mix.option_every, keep_logs=mix.keep_logs
+    )
 
 
 async def _make_retries(url: str, share: float) -> None:
@@ -83,9 +92,14 @@ def _consume(mix: Mix, trial: Trial, jobs: int, result: Connection) -> None:
     failing = set(random.sample(range(jobs), round(mix.retries * jobs)))
     if failing:
         logging.basicConfig(filename=os.devnull)
+    if mix.lines:
+        logging.basicConfig(filename=os.devnull, format=LOG_FORMAT)
+        logger.setLevel(logging.INFO)
 
     def work(number: int, body: str) -> None:  # noqa: ARG001 - the payload
         counts, start = next(started) < jobs, time.perf_counter()
+        for line in range(mix.lines):
+            logger.info("Packed item %d of order %d for the next delivery", line, number)
         if mix.sleep:
             is_slow = mix.slow and number % TASKS == TASKS // 2
             time.sleep(SLOW_S if is_slow else random.uniform(0, mix.sleep))
@@ -111,6 +125,8 @@ async def drain(mix: Mix, trial: Trial) -> float:
 
 MEASUREMENTS = {
     "hosted-mixed": partial(drain, Mix(option_every=20)),
+    "hosted-lines": partial(drain, Mix(option_every=20, lines=5)),
+    "hosted-kept": partial(drain, Mix(option_every=20, lines=5, keep_logs=True)),
     "hosted-options": partial(drain, Mix(option_every=1)),
     "hosted-retries": partial(drain, Mix(retries=0.05)),
     "hosted-slow": partial(drain, Mix(slow=True)),

@@ -76,6 +76,17 @@ def _enqueue_targets(document: dict[str, Any]) -> list[str]:
     ]
 
 
+def _row_ratios(document: dict[str, Any]) -> list[str]:
+    """Return the ratio of each row that is measured against another."""
+    ours = {row["name"]: row["rounds"].get("alkstore") for row in document["rows"]}
+    notes = []
+    for row in document["rows"]:
+        if ours[row["name"]] and (other := ours.get(row.get("against"))):
+            ratio = _ratio(row | {"rounds": row["rounds"] | {"other": other}}, "other")
+            notes.append(f"{row['title']}, against `{row['against']}`: {ratio}.")
+    return notes
+
+
 def markdown(document: dict[str, Any]) -> str:
     """Return the table, followed by the method, versions, machine and missing libraries."""
     baseline = "baseline" in document["versions"]
@@ -90,6 +101,7 @@ def markdown(document: dict[str, Any]) -> str:
         lines.append(line)
     notes = [
         *_enqueue_targets(document),
+        *_row_ratios(document),
         "A ratio above 1 favors alkstore. FULL and NORMAL are SQLite's `synchronous` setting.",
         (
             f"Medians of {document['rounds']} alternating rounds at scale {document['scale']:g}, "

@@ -48,14 +48,22 @@ def _enqueue_with(task: Any, option: str, **arguments: Any) -> object:
 
 
 def tasks(
-    url: str, names: list[str], function: Callable[..., None], *, option_every: int = 0, **_: Any
+    url: str,
+    names: list[str],
+    function: Callable[..., None],
+    *,
+    option_every: int = 0,
+    keep_logs: bool = False,
+    **_: Any,
 ) -> Tasks:
     """Declare the tasks on an App with default settings.
 
     With `option_every`, finished jobs are kept, and one task in that many has an option that never
-    makes a job wait. This needs release 0.4.
+    makes a job wait. This needs release 0.4, and `keep_logs` needs a later one than 0.7.
     """
     settings: dict[str, Any] = {"keep_finished": "7d"} if option_every else {}
+    if keep_logs:
+        settings["keep_logs"] = True
     app = App(url, concurrency=TASK_SLOTS, **settings)
     options = itertools.cycle([*JOB_OPTIONS, *LIMITS])
     calls: list[Callable[..., object]] = []
