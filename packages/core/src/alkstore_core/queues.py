@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
 from alkstore_core._job_records.cancellation import Cancellation, precise_now
 from alkstore_core._job_records.ids import ref_of
+from alkstore_core._job_records.logs import purge_logs
 from alkstore_core._job_records.schedule_runs import cancel_run, is_open, redrive_run
 from alkstore_core._job_records.stop_requests import has_requests
 from alkstore_core._job_records.watches import delete, group_of, redrive
@@ -296,6 +297,7 @@ class JobSource:
         horizon = None
         if before is not None:
             horizon = check_i64("before", unix_time("before", before, round_up=False))
+        await purge_logs(self._runtime, self._name, horizon)
         purged = 0
         while True:
             if self._runtime.slot.taken:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._job_records.clean_ups import busy_child, claim_leases, clean_up_key
 from alkstore_core._job_records.conversations import end_conversations
 from alkstore_core._job_records.ids import channel, digest, new_id, parent_of, ref_of
+from alkstore_core._job_records.logs import log_prefix, renew_logs
 from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core._job_records.stop_requests import request_keys
 from alkstore_core.spi import RecordWrite, Topic
@@ -107,8 +108,10 @@ async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
     """
     await save_endings(session, jobs, "cancelled")
     refs = [ref_of(job) for job in jobs]
-    found = await session.scan_prefixes([fan_outs(ref) for ref in refs], 1)
-    parents = [job for job, children in zip(jobs, found, strict=True) if children]
+    prefixes = [*map(fan_outs, refs), *map(log_prefix, refs)]
+    found = dict(zip(prefixes, await session.scan_prefixes(prefixes, 1), strict=True))
+    await renew_logs(session, [ref for ref in refs if found[log_prefix(ref)]])
+    parents = [job for job in jobs if found[fan_outs(ref_of(job))]]
     subjects = [JOB + ref_of(job) for job in parents] + await end_conversations(session, jobs)
     subjects += [subject for job in jobs for subject in subjects_of(job)]
     await announce(session, subjects, busy_children(parents))

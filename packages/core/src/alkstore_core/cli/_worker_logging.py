@@ -8,9 +8,22 @@ from typing import TYPE_CHECKING
 
 from alkstore_core.cli._render.escaping import EscapingFormatter
 from alkstore_core.support.log_handlers import handlers_of
+from alkstore_core.support.logs import is_own
+from alkstore_core.tasks._running.log_fields import JobLogFilter, job_log_fields
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+
+
+class _JobFormatter(EscapingFormatter):
+    """Names the job on a task's lines. It adds no field, because other handlers get the record."""
+
+    def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802
+        start, job = super().formatMessage(record), ""
+        if not is_own(record.name) and (fields := job_log_fields()):
+            replay = " replay" if fields["replaying"] else ""
+            job = f"[{fields['task']} job {fields['job_id']} {fields['task_id']}{replay}] "
+        return f"{start}{job}{record.levelname} {record.name}: {record.message}"
 
 
 def configure_logging(level: str, *, supervised: bool) -> None:
@@ -23,8 +36,7 @@ def configure_logging(level: str, *, supervised: bool) -> None:
     console = logging.StreamHandler()
     console.addFilter(lambda record: not _prints(record, set(handlers_of(record.name)) - {console}))
     process = "[%(process)d] " if supervised else ""
-    layout = f"%(asctime)s {process}%(levelname)s %(name)s: %(message)s"
-    console.setFormatter(EscapingFormatter(layout))
+    console.setFormatter(_JobFormatter(f"%(asctime)s {process}"))
     logging.basicConfig(level=level.upper(), handlers=[console])
     for noisy in ("alembic.runtime.plugins", "watchfiles.main"):
         logging.getLogger(noisy).setLevel(logging.WARNING)
@@ -41,7 +53,13 @@ def _prints(record: logging.LogRecord, handlers: Iterable[logging.Handler]) -> b
         if (
             (stream in (sys.stdout, sys.stderr) or _prints(record, behind))
             and record.levelno >= handler.level
-            and handler.filter(record)
+            and (handler.filter(record) or _drops_replay(handler, record))
         ):
             return True
     return False
+
+
+def _drops_replay(handler: logging.Handler, record: logging.LogRecord) -> bool:
+    """Return whether the application hides a replayed record, which we then must not print."""
+    filters = (each for each in handler.filters if isinstance(each, JobLogFilter))
+    return not all(each.filter(record) for each in filters)

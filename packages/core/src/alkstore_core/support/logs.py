@@ -14,6 +14,10 @@ if TYPE_CHECKING:
 LOOP_LOGGER: Final = "alkstore_core.worker._jobs.worker"
 """The logger name shared by all modules of the worker loop, which applications configure."""
 
+_PACKAGES: Final = {
+    f"alkstore_{name}" for name in ("celery", "core", "localstores", "mem", "postgres", "sqlite")
+}
+
 # The worker loop is imported late. Create its loggers now, or `disable_existing_loggers` would
 # silence the dead jobs that `LOOP_LOGGER` reports while the others keep logging.
 for _name in (
@@ -21,6 +25,11 @@ for _name in (
     *("_streams.consumer", "_streams.leases", "_streams.offsets"),
 ):
     logging.getLogger(f"alkstore_core.worker.{_name}")
+
+
+def is_own(name: object) -> bool:
+    """Return whether the name of a logger or module belongs to alkstore."""
+    return str(name).partition(".")[0] in _PACKAGES
 
 
 def event(name: str, **fields: Any) -> dict[str, Any]:

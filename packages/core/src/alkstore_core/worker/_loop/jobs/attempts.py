@@ -12,6 +12,7 @@ from alkstore_core._attempts.exceptions import ClaimLost, Retry
 from alkstore_core._attempts.outcomes import Attempt, Outcome, attempt_under_way, ends_the_loop
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
 from alkstore_core.worker._loop.jobs.commits import log_failure
+from alkstore_core.worker._loop.stacks import STACK_SOURCES
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -77,6 +78,7 @@ class Attempts:
             retry.__cause__ = TimeoutError()  # Without a cause, findings take it for a poll.
             self._end(run, retry)
             return
+        STACK_SOURCES.set(run.sources)
         if executor.has_middlewares:
             attempt_under_way.set(Attempt(job.attempts, None, run.ending, run.steps))
         try:
@@ -95,6 +97,8 @@ class Attempts:
             # lost, the database will reject the attempt's outcome.
             return
         executor, job = run.route.executor, run.job
+        if cause is not Cause.LOST:
+            self._completer.logs.update(run)
         if not executor.is_async:
             self._interrupt_thread(run, cause, why)
             return

@@ -22,6 +22,7 @@ from alkstore_core.worker._loop.jobs.commits import (
     reports_death,
 )
 from alkstore_core.worker._loop.jobs.deaths import with_report
+from alkstore_core.worker._loop.jobs.log_writer import LogWriter
 from alkstore_core.worker._loop.jobs.releases import still_claimed
 from alkstore_core.worker._loop.jobs.settlements import Batch, in_batches, plain_acks, settlement_of
 from alkstore_core.worker._loop.jobs.unsaved import Unsaved
@@ -91,6 +92,7 @@ class Completer:
         self._outage = OutageLog(records.runtime.outages, _log, extra, text, label)
         self._committed = committed
         self._ready = ready
+        self.logs = LogWriter(records, label, events, ready)
         self._plain: list[Run] = []
         """Successful jobs that need only an acknowledgement.
 
@@ -107,8 +109,9 @@ class Completer:
 
     @property
     def waiting(self) -> int:
-        """How many job outcomes are unsent or `refused`."""
-        return len(self._plain) + len(self._others) + len(self._releases) + len(self._unsaved)
+        """How many job outcomes are unsent or `refused`, or still lack their log."""
+        unsent = len(self._plain) + len(self._others) + len(self._releases)
+        return unsent + len(self._unsaved) + len(self.logs.ended)
 
     @property
     def refused(self) -> int:
@@ -118,19 +121,28 @@ class Completer:
     @property
     def due(self) -> bool:
         """Whether `flush` has something to write now."""
-        if self._plain or self._others or self._releases:
+        if self._plain or self._others or self._releases or self.logs.ended:
             return True
-        return not self._resting and bool(self._updates or self._unsaved)
+        return not self._resting and bool(self._updates or self._unsaved or self.logs.running)
 
     @property
     def returns_jobs(self) -> bool:
         """Whether an unsaved outcome, such as a retry, may put its job back in the queue."""
         return bool(self._releases or self._others or self._unsaved)
 
+    @property
+    def returns_late(self) -> bool:
+        """Whether `flush` reads logs before it makes a job ready again."""
+        unsent = (*self._releases.items(), *self._others.items())
+        return any(run.log for run, _ in unsent) and any(
+            each.action in {"retry", "release"} and not each.delay for _, each in unsent
+        )
+
     def drop(self) -> None:
         """Discard all unsaved outcomes and updates, as when the store is closed."""
         self._plain, self._others, self._releases, self._updates = [], {}, {}, set()
         self._unsaved, self._in_doubt = Unsaved(), set()
+        self.logs.ended.clear()
 
     def ack(self, run: Run) -> None:
         """Queue the acknowledgement of a successful job that has nothing else to store."""
@@ -140,7 +152,7 @@ class Completer:
         """Queue a job's outcome for the next `flush`."""
         if settlement.action == "release":
             self._releases[run] = settlement
-        elif settlement.action == "ack" and not has_writes(settlement):
+        elif settlement.action == "ack" and not (has_writes(settlement) or run.log):
             self._plain.append(run)
         elif reports_death(run, settlement):
             self._others[run] = with_report(run, settlement)
@@ -153,6 +165,10 @@ class Completer:
 
     def end(self, run: Run, decision: Decision) -> None:
         """Queue the outcome of an attempt, with everything that must commit with it."""
+        if run.log is not None:
+            run.route.executor.end_log(run, run.log)
+            if decision.outcome is Outcome.SETTLED:
+                self.logs.ended[run] = run.handle._settled_as == "acked"  # noqa: SLF001
         if decision.outcome is Outcome.LOST or decision.outcome is Outcome.SETTLED:
             # The claim was lost, or the handler has saved the outcome itself.
             self._committed(Committed([run], []))
@@ -214,6 +230,8 @@ class Completer:
                 self._updates = set()
         for error in await _errors_of(steps):
             self._failed({}, error)
+        if self.logs.ended or (self.logs.running and not self._resting):
+            await self.logs.flush()
         if not (self._resting or self._unsaved):
             self._backoff.reset()
             self._outage.stopped()
@@ -262,10 +280,17 @@ class Completer:
             return False
         return True
 
+    async def _commit(self, batch: Batch) -> int:
+        """Commit outcomes. A retry leaves out their logs, which may have caused the failure."""
+        attached = {} if next(iter(batch)) in self._unsaved else await self.logs.attach(batch)
+        live = await commit(self._records, batch | attached)
+        self.logs.saved(batch, attached)
+        return live
+
     async def _settle(self, batch: Batch) -> None:
         unsettled = {run: each for run, each in batch.items() if not run.handle.settled}
         await drop_unsupported_records(self._records, unsettled)
-        live = await commit(self._records, unsettled) if unsettled else 0
+        live = await self._commit(unsettled) if unsettled else 0
         await log_deaths(self._records, unsettled, live)
         for run in batch:
             run.handle.mark_settled()
@@ -291,7 +316,7 @@ class Completer:
             if self.retries:
                 runtime.releasing[run.job.id] = run.handle.claim
         try:
-            released = await commit(self._records, sent) if sent else 0
+            released = await self._commit(sent) if sent else 0
         except DatabaseError as error:
             if not self.retries:
                 raise

@@ -35,6 +35,7 @@ from alkstore_core.worker._loop.jobs.standby import Standby
 from alkstore_core.worker._loop.jobs.wakes import Wakes
 from alkstore_core.worker._loop.reporting.activity import Activity
 from alkstore_core.worker._loop.reporting.reporter import reporting
+from alkstore_core.worker._loop.reporting.watchdog import watching
 from alkstore_core.worker._loop.runner import CLEANUP_S, Runner, own_id
 
 if TYPE_CHECKING:
@@ -295,7 +296,7 @@ class Loop(Runner):
             self._start_helper(seat.watch())
         self._records.runtime.on_cancel.add(self._prefetched.deleted)
         try:
-            with self._isolation.joined():
+            with self._isolation.joined(), watching(self._heartbeat.runs):
                 while not self._is_over():
                     self._isolation.progressed()
                     has_work = self._completer.due or self._dispatcher.wants_jobs()
@@ -342,7 +343,7 @@ class Loop(Runner):
             if self._completer.returns_jobs:
                 # Let the flush put retried and released jobs back in their queues before we claim.
                 # Otherwise the claim would take later jobs ahead of them.
-                await asyncio.sleep(0)
+                await (flushing if self._completer.returns_late else asyncio.sleep(0))
             await self._dispatcher.claim()
             await flushing
         finally:

@@ -8,6 +8,7 @@ from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Settlement
 from alkstore_core.worker._loop.jobs.suspects import cleared_error, was_interrupted
+from alkstore_core.worker._loop.log_buffer import HEAD_BYTES, TAIL_BYTES
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -66,6 +67,8 @@ def in_batches(waiting: Batch) -> Iterator[Batch]:
     for run in list(waiting):
         each = waiting[run]
         length = _size(each) if each.records or each.jobs else 0
+        if run.log is not None:
+            length += HEAD_BYTES + TAIL_BYTES  # The log is added later.
         if each.finished and (kept := each.finished_job):
             length += len(kept.arguments) + len(kept.details or "")
         if batch and (size + length > BATCH_BYTES or len(batch) == CHUNK or each.claim.id in ids):

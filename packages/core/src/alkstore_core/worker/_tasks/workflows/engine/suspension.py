@@ -47,6 +47,8 @@ class Waits:
         """The `receive` and the message that hold the job. Discarding that ends the hold."""
         self.closes: tuple[str, str, float] | None = None
         """The topic, name and deadline of a `receive` outside branches that closes its topic."""
+        self.turn: int | None = None
+        """If branches are waiting, the number of the last turn that their fork has used."""
         self._signals: list[str] = []
         self._topics: list[str] = []
         self._children: dict[str, int] = {}
@@ -93,6 +95,8 @@ class Waits:
             "children": self._children,
             "version": version,
         }
+        if hold is None and self.turn is not None:
+            wait["turn"] = self.turn
         if hold is None and self._topics:
             wait["topics"] = self._topics
             wait |= {"closes": self.closes} if self.closes else {}

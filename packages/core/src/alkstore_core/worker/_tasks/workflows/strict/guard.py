@@ -21,6 +21,8 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 from attrs import Factory, define
 
 from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core.support.frames import waiting_frames
+from alkstore_core.worker._loop.stacks import watch_coroutine
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_core.worker._tasks.workflows.engine.finalizers import is_collecting
@@ -28,7 +30,6 @@ from alkstore_core.worker._tasks.workflows.strict.locations import (
     is_called_by_application,
     origin,
     place,
-    waiting_frames,
 )
 
 if TYPE_CHECKING:
@@ -143,6 +144,7 @@ class Guard:
 
     async def _awaited(self, work: Awaitable[Any], call: _Call) -> Any:
         self._calls[task := _caller()] = call
+        watch_coroutine(work)
         try:
             value = await self._drive(work, call)
         except asyncio.CancelledError:

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import functools
 import itertools
-import sysconfig
 from types import CodeType
 from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core.support.frames import LIBRARIES, module_of, package_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from types import FrameType
 
-_LIBRARIES: Final = tuple({sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib")})
 _HOOKS: Final = ("asyncio.", "alkstore_core.worker._tasks.workflows.")
 _CALLERS: Final = 3
 """How many of the outermost lines are named, beside the innermost one."""
@@ -25,7 +25,7 @@ def place(frames: Iterable[FrameType], function: Callable[..., Any]) -> str:
     """
     lines: list[str] = []
     for frame in frames:
-        if _module(frame) == "asyncio.events":
+        if module_of(frame) == "asyncio.events":
             break  # The next frames are those that have started the event loop.
         if _is_application(frame, function):
             lines.append(f"{frame.f_code.co_filename}:{frame.f_lineno}: ")
@@ -35,7 +35,7 @@ def place(frames: Iterable[FrameType], function: Callable[..., Any]) -> str:
 
 def is_called_by_application(frames: Iterable[FrameType], function: Callable[..., Any]) -> bool:
     """Return whether the application itself, and not a library, has called into asyncio."""
-    callers = (each for each in frames if not _module(each).startswith(_HOOKS))
+    callers = (each for each in frames if not module_of(each).startswith(_HOOKS))
     return any(_is_application(each, function) for each in itertools.islice(callers, 1))
 
 
@@ -45,21 +45,7 @@ def origin(function: Callable[..., Any]) -> str:
     return f"{code.co_filename}:{code.co_firstlineno}: " if isinstance(code, CodeType) else ""
 
 
-def waiting_frames(coroutine: Any) -> list[FrameType]:
-    """Return the frames of a suspended coroutine and of those that it awaits, innermost first."""
-    frames = []
-    while (frame := getattr(coroutine, "cr_frame", None)) is not None:
-        frames.append(frame)
-        coroutine = coroutine.cr_await
-    return frames[::-1]
-
-
 def _is_application(frame: FrameType, function: Callable[..., Any]) -> bool:
-    package = str(getattr(functools.partial(function).func, "__module__", "")).partition(".")[0]
-    module, file = _module(frame), frame.f_code.co_filename
-    is_own = module.partition(".")[0] == package or not file.startswith(_LIBRARIES)
+    module, file = module_of(frame), frame.f_code.co_filename
+    is_own = module.partition(".")[0] == package_of(function) or not file.startswith(LIBRARIES)
     return is_own and not module.startswith("alkstore_")
-
-
-def _module(frame: FrameType) -> str:
-    return str(frame.f_globals.get("__name__"))

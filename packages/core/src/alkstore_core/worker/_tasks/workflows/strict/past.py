@@ -87,6 +87,13 @@ class Past:
         """Return the saved checkpoints that a branch has yet to reach, except declared ones."""
         return [name for name in self._unreached.get(branch, ()) if not self.is_declared(name)]
 
+    def is_behind(self, branch: str) -> bool:
+        """Return whether anything is `ahead`. Any thread may call this."""
+        unreached = self._unreached.get(branch, {})
+        return (
+            not all(map(self.is_declared, list(unreached))) if self._declared else bool(unreached)
+        )
+
     def is_early(self, branch: str, sources: Sequence[str]) -> bool:
         """Return whether an error that a branch raises now contradicts its history.
 

@@ -50,8 +50,6 @@ class CheckedWorkflow(Workflow):
     arguments: Arguments
     is_rehearsed: bool
     """Whether a test ends runs early, so that the job is replayed."""
-    has_left_branch = False
-    """Whether the run has ended in a branch whose code an earlier run had passed."""
 
     async def start(self, call: Callable[[], Any]) -> Callable[[], Any]:
         """Read the saved checkpoints now, because the function may return before its first one."""

@@ -75,6 +75,9 @@ class StrictWorkflow(CheckedWorkflow):
     def has_saved_ahead(self) -> bool:
         return not self.is_loaded or bool(self.past.ahead(""))
 
+    def is_behind(self, branch: str) -> bool:
+        return self.past.is_behind(branch)
+
     def check_enqueue(self) -> None:
         if self.guard.is_watching():
             self.guard.refuse("every replay would enqueue this again; use job.call or job.step")

@@ -10,6 +10,8 @@ from alkstore_core.support.stored_names import TURN_PART
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import FORMAT
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 
 _PARTS: Final = {"value", "turn", "begun", "tries", "until", "waited", "children", "items"}
@@ -36,7 +38,8 @@ class Turn(NamedTuple):
 class Replay:
     """An index of a job's records. The task function's own branch has the name ""."""
 
-    def __init__(self, workflow: RunState) -> None:
+    def __init__(self, workflow: RunState, saved: Mapping[str, Any] | None = None) -> None:
+        saved = workflow.saved if saved is None else saved
         self._entered = workflow.entered
         self.turn_prefix = f"{layout.steps(workflow.context.ref)}{TURN_PART}"
         self.turns: dict[str, Turn] = {}
@@ -49,14 +52,14 @@ class Replay:
         self._steps: dict[str, list[str]] = {}
         self._latest: dict[str, tuple[float, int, str]] = {}
         numbered = {}
-        for key, stored in workflow.saved.items():
+        for key, stored in saved.items():
             part = key.rpartition(".")[2]
             if part in _PARTS and stored.value.startswith(FORMAT):
                 self._read(part, json.loads(stored.value))
             elif key.startswith(self.turn_prefix):
                 numbered[int(key.removeprefix(self.turn_prefix))] = json.loads(stored.value)
         self.last_turn = max(numbered, default=0)
-        versions = {each.version for each in workflow.saved.values()}
+        versions = {each.version for each in saved.values()}
         for number, (version, token, branch, name, moment) in sorted(numbered.items()):
             # A redrive may have deleted the outcome, or another delivery has saved its own.
             if version in versions:

@@ -192,6 +192,7 @@ class Scheduler:
         for strand in waiting:
             strand.point.suspend()
         self._workflow.waits.failures = self._failures()
+        self._workflow.waits.turn = self._board.turns.taken
         self._board.changed.set()
 
     def _waiting(self) -> list[Strand]:

@@ -31,10 +31,17 @@ class Turns(Generic[S]):
         self._heap = sorted((t.number, key) for key, t in saved if t.name.startswith(f"{fork}/"))
         self._skipped: set[str] = set()
         self._ready: dict[str, S] = {}
+        self.taken = 0
+        """The highest number of a turn that a strand has got."""
 
     def is_replaying(self) -> bool:
         """Return whether a turn that an earlier run saved is still to come."""
         return bool(self._heap) and self._heap[0][0] <= self._last_saved
+
+    def is_new(self, token: str) -> bool:
+        """Return whether this run has given an outcome its turn."""
+        turn = self._replay.turns.get(token)
+        return turn is not None and turn.number > self._last_saved
 
     def reserve(self, point: Checkpoint, token: str, version: str, moment: Moment) -> RecordWrite:
         """Append a turn for the outcome whose record has `version`. Later turns wait for it."""
@@ -55,7 +62,9 @@ class Turns(Generic[S]):
     def take(self) -> S | None:
         """Return the strand whose turn it is, if that is ready."""
         if self._heap and self._heap[0][1] in self._ready:
-            return self._ready.pop(heapq.heappop(self._heap)[1])
+            number, token = heapq.heappop(self._heap)
+            self.taken = max(self.taken, number)
+            return self._ready.pop(token)
         return None
 
     def next_name(self) -> str:

@@ -1,0 +1,165 @@
+"""Store the logs of runs, without ever putting an outcome at risk.
+
+A log joins the first try to commit its run's outcome. If that fails, the outcome is retried alone,
+and the log is written after it.
+
+A job's row does not show whether the job has run before, since snoozes and redrives reuse attempt
+numbers. So each batch of writes first reads the earlier logs, to number, trim and renew them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import logging
+import time
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._job_records.ids import new_id
+from alkstore_core._job_records.logs import UNFINISHED_TTL, excess, next_key, renewed, scan_logs
+from alkstore_core.spi import RecordWrite
+from alkstore_core.support.logs import LOOP_LOGGER
+from alkstore_core.worker._loop.stacks import LONG_S
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Sequence
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.support.logs import Events
+    from alkstore_core.worker._loop.jobs.settlements import Batch
+    from alkstore_core.worker._loop.log_buffer import LogBuffer
+    from alkstore_core.worker._loop.state import Run
+
+TICK_S: Final = 0.5
+"""The real seconds between checks for runs that have become long."""
+TICKS_PER_WRITE: Final = 10
+RUNS_PER_WRITE: Final = 100
+
+_log = logging.getLogger(LOOP_LOGGER)
+
+
+class _Writes(NamedTuple):
+    records: list[RecordWrite]
+    deletions: list[tuple[str, str]]
+
+
+class LogWriter:
+    """Writes logs during the completer's flush, so that a run's writes stay in their order."""
+
+    def __init__(
+        self, records: Records, label: str, events: Events, ready: Callable[[], None]
+    ) -> None:
+        self._records = records
+        self._label = label
+        self._event = events
+        self._ready = ready
+        self.running: set[Run] = set()
+        """The unfinished runs whose logs are to be written."""
+        self.ended: dict[Run, bool] = {}
+        """The runs whose outcome was saved without their log, and whether it finished the job."""
+
+    async def follow(self, runs: Iterable[Run]) -> None:
+        """Keep the stored logs of the long ones among `runs` up to date, until cancelled."""
+        for tick in itertools.count():
+            await asyncio.sleep(TICK_S)
+            long_since = time.monotonic() - LONG_S
+            for run in runs:
+                if (log := run.log) is None or log.began > long_since:
+                    continue
+                # After its first write, a run shares one commit with the others.
+                if not (log.stacks or log.key) or tick % TICKS_PER_WRITE == 0:
+                    self.update(run)
+
+    def update(self, run: Run) -> None:
+        """Sample a run's stacks, and queue a write of its log if that has changed."""
+        if run.log is not None and not run.finished:
+            run.log.set_stacks(run.stacks())
+            if run.log.has_changed:
+                self.running.add(run)
+                self._ready()
+
+    async def attach(self, batch: Batch) -> Batch:
+        """Return those of the outcomes that have a log to store, each with the writes for it."""
+        runs = {run: each.action == "ack" for run, each in batch.items() if run.log is not None}
+        try:
+            writes = await self._prepare(runs) if runs else {}
+        except Exception:  # noqa: BLE001 - `flush` tries again after the commit, and reports.
+            return {}
+        return {
+            run: batch[run]._replace(
+                records=(*batch[run].records, *each.records),
+                deletions=(*batch[run].deletions, *each.deletions),
+            )
+            for run, each in writes.items()
+        }
+
+    def saved(self, batch: Batch, attached: Batch) -> None:
+        """Queue the logs that a committed batch has left out."""
+        for run, each in batch.items():
+            if run in attached:
+                run.log = None
+            elif run.log is not None:
+                self.ended[run] = each.action == "ack"
+
+    async def flush(self) -> None:
+        """Try once to write the queued logs."""
+        # Without its claim, a hung thread could bring back the log of a job that has been deleted.
+        now = self._records.store.mark()
+        claimed = [(run, False) for run in self.running if not run.finished and now < run.until]
+        ended, self.ended, self.running = self.ended, {}, set()
+        waiting = [*ended.items(), *claimed]
+        try:
+            while waiting:
+                await self._write(dict(waiting[:RUNS_PER_WRITE]))
+                del waiting[:RUNS_PER_WRITE]
+        except Exception as error:  # noqa: BLE001 - a log must not stop the worker.
+            for log in filter(None, (run.log for run, _ in waiting)):
+                log.has_changed = True
+            # The log of a running job is written again, at the latest with its outcome.
+            if ids := [run.job.id for run, _ in waiting if run in ended]:
+                _log.warning(
+                    "%s: the logs of jobs %s may be lost, but their outcomes are saved: %s",
+                    *(self._label, ids, error),
+                    extra=self._event("logs.unsaved", count=len(ids), job_ids=ids),
+                )
+
+    async def _write(self, runs: dict[Run, bool]) -> None:
+        writes = (await self._prepare(runs)).values()
+        if records := {record.key: record for each in writes for record in each.records}:
+            await (await self._records.writer()).put_records(sorted(records.values()))
+        if deletions := {deletion for each in writes for deletion in each.deletions}:
+            await (await self._records.writer()).discard_records(sorted(deletions))
+
+    async def _prepare(self, runs: dict[Run, bool]) -> dict[Run, _Writes]:
+        """Build the writes of runs, which are given with whether each has finished its job."""
+        logs = {run: run.log for run in runs if run.log is not None}
+        complete = {run for run in runs if run.finished}
+        unread = [
+            run
+            for run, log in logs.items()
+            if runs[run] or (not log.is_empty and (run.finished or not log.key))
+        ]
+        found = scan_logs(self._records.reader(), [run.ref for run in unread])
+        earlier = dict(zip(unread, [each async for each in found], strict=True))
+        return {
+            run: _writes(run, log, earlier.get(run, ()), complete=run in complete, last=runs[run])
+            for run, log in logs.items()
+        }
+
+
+def _writes(
+    run: Run, log: LogBuffer, stored: Sequence[StoredRecord], *, complete: bool, last: bool
+) -> _Writes:
+    earlier = [each for each in stored if each.key != log.key]
+    records: list[RecordWrite] = []
+    dropped: Sequence[StoredRecord] = ()
+    if not log.is_empty:
+        log.key = log.key or next_key(run.ref, earlier)
+        value = log.encode(run.job, complete=complete)
+        ttl = log.ttl if last else min(log.ttl, UNFINISHED_TTL)
+        records.append(RecordWrite(log.key, value, new_id(), ttl, run.ref))
+        dropped = excess(earlier, records[0]) if earlier else ()
+    if last:
+        records += [renewed(each, log.ttl) for each in earlier if each not in dropped]
+    return _Writes(records, [(each.key, each.version) for each in dropped])

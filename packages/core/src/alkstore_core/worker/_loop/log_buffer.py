@@ -1,0 +1,106 @@
+"""Hold the first and the last log lines of one run."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from collections import deque
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core.support.native_threads import native
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from alkstore_core.values import Job
+
+HEAD_BYTES: Final = 8 * 1024
+TAIL_BYTES: Final = 24 * 1024
+REPLAYED_LINES: Final = 10
+
+_Lock: Final = native("RLock")
+
+
+class LogBuffer:
+    """The log of one run. Any thread may add to it.
+
+    Args:
+        ttl: The seconds for which the log outlasts a job that has succeeded or was cancelled.
+        now: Returns the engine's time.
+
+    """
+
+    key = ""
+    """The key of its record, from the first try to write that."""
+    stacks: Sequence[object] = ()
+    has_changed = False
+    """Whether the record lacks some of its lines or stacks."""
+
+    def __init__(self, ttl: int, now: Callable[[], float]) -> None:
+        self.ttl = ttl
+        self.began = time.monotonic()
+        self._now, self._started_at = now, now()
+        self._lock, self._process = _Lock(), os.getpid()
+        self._head: list[bytes] = []
+        self._tail: deque[bytes] = deque()
+        self._head_size = self._tail_size = self._omitted = 0
+        self.replayed: deque[bytes] = deque(maxlen=REPLAYED_LINES)
+        """The last lines that were left out because an earlier run has them."""
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether the run needs no record."""
+        return not (self._head or self._tail or self.stacks or self.key)
+
+    def add(self, line: bytes) -> None:
+        """Add a line, which is a JSON array."""
+        if os.getpid() != self._process:
+            return  # In a forked child, the lock may be held by a thread that no longer exists.
+        with self._lock:
+            self.has_changed = True
+            if not self._tail and self._head_size + len(line) <= HEAD_BYTES:
+                self._head.append(line)
+                self._head_size += len(line)
+                return
+            self._tail.append(line)
+            self._tail_size += len(line)
+            while self._tail_size > TAIL_BYTES:
+                self._tail_size -= len(self._tail.popleft())
+                self._omitted += 1
+
+    def set_stacks(self, stacks: Sequence[object]) -> None:
+        """Note where the run is now."""
+        if stacks and stacks != self.stacks:
+            self.stacks, self.has_changed = stacks, True
+
+    def mark_replayed(self) -> None:
+        """Take back the lines so far. An `App.task` learns at its first step that it replays."""
+        with self._lock:
+            self.replayed.extend((*self._head, *self._tail))
+            self._head, self._tail = [], deque()
+            self._head_size = self._tail_size = self._omitted = 0
+
+    def keep_replayed(self) -> None:
+        """Keep the last replayed lines after all, because the replay has not reached its end."""
+        lines, self.replayed = self.replayed.copy(), deque(maxlen=REPLAYED_LINES)
+        for line in lines:
+            self.add(line)
+
+    def encode(self, job: Job, *, complete: bool) -> str:
+        """Return the value of the run's record."""
+        with self._lock:
+            self.has_changed = False
+            lines, head, omitted = [*self._head, *self._tail], len(self._head), self._omitted
+        fields = {
+            "attempt": job.attempts,
+            "worker": job.worker_id,
+            "complete": complete,
+            "from": round(self._started_at, 3),
+            "to": round(self._now(), 3),
+            "ttl": self.ttl,
+            "head": head,
+            "omitted": omitted,
+            "stacks": self.stacks,
+        }
+        return f'{json.dumps(fields)[:-1]}, "lines": [{b",".join(lines).decode()}]}}'
