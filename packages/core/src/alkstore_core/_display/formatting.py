@@ -9,6 +9,7 @@ from alkstore_core._state.frameworks import deliveries_of, task_and_retries
 from alkstore_core.payload import decode_payload
 
 if TYPE_CHECKING:
+    from alkstore_core.fleet._values import Frame
     from alkstore_core.values import Job
 
 BODY_LIMIT: Final = 64 * 1024
@@ -76,6 +77,23 @@ def percent(share: float | None) -> str | None:
     if share in {0, 1}:
         return f"{share:.0%}"
     return "<0.1%" if share < 0.001 else f"{min(share, 0.999):.1%}"  # noqa: PLR2004 - one decimal.
+
+
+def shown(text: str) -> str:
+    """Replace unprintable characters with backslash escapes.
+
+    These include terminal escapes, newlines, bidirectional controls and lone surrogates.
+    """
+    if text.isprintable():
+        return text
+    return "".join(
+        sign if sign.isprintable() else sign.encode("unicode_escape").decode() for sign in text
+    )
+
+
+def frame_text(frame: Frame) -> str:
+    """Format a frame as one escaped line, such as `/app/shop.py:12 in charge`."""
+    return shown(f"{frame.file}:{frame.line} in {frame.function}")
 
 
 def laid_out(payload: bytes) -> tuple[str, bool]:

@@ -6,12 +6,13 @@ import json
 from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._display.formatting import age, run_time, some
+from alkstore_core._display.formatting import age, frame_text, run_time, some
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.started import read_started
 from alkstore_core._state.statistics.minutes import KEEP_S, shared_name
 from alkstore_core._state.statistics.run_times import read_run_times
 from alkstore_core.fleet._findings import FleetFinding
+from alkstore_core.fleet._logs import current_line, stacks_of
 from alkstore_core.support.stored_names import WORKER_PREFIX
 
 if TYPE_CHECKING:
@@ -32,7 +33,8 @@ class _Quiet(NamedTuple):
     id: int
     queue: str
     started_at: int
-    worker: str
+    place: str
+    """Its process and, if that has reported it, its line of code."""
 
 
 async def check_running(scope: Scope) -> list[FleetFinding]:
@@ -60,8 +62,10 @@ async def _read_quiet(scope: Scope) -> dict[str, list[_Quiet]]:
         for queue, job_id, _, started_at in report["jobs"]:
             progress = report["progress"].get(str(job_id), 0)
             if scope.is_old(started_at + progress + PROGRESS_LAG_S):
-                worker = f"process {report['pid']} on {report['host']!r}"
-                jobs.append(_Quiet(started_at + progress, job_id, queue, started_at, worker))
+                place = f"process {report['pid']} on {report['host']!r}"
+                if line := current_line(stacks_of(report.get("stacks", {}).get(str(job_id), ()))):
+                    place += f", now at {frame_text(line)}"
+                jobs.append(_Quiet(started_at + progress, job_id, queue, started_at, place))
     started = await read_started(scope.records) if jobs and has_shared else {}
     found = defaultdict(list)
     for each in jobs:
@@ -72,7 +76,7 @@ async def _read_quiet(scope: Scope) -> dict[str, list[_Quiet]]:
 
 def _slow(subject: Subject, jobs: list[_Quiet], usual: float | None, now: int) -> FleetFinding:
     job = min(jobs)
-    detail = f"job {job.id} has run for {age(now - job.started_at)} in {job.worker}"
+    detail = f"job {job.id} has run for {age(now - job.started_at)} in {job.place}"
     detail += f", without progress for {age(now - job.since)}" if job.since > job.started_at else ""
     if usual is None:
         detail += "; no attempt has ended in the last day"

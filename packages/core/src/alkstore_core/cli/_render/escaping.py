@@ -13,6 +13,7 @@ from typing import Any
 
 from alkstore_core import CodecError, decode_payload
 from alkstore_core._display.formatting import BODY_LIMIT, laid_out
+from alkstore_core._display.formatting import shown as shown  # noqa: PLC0414 - used from here
 from alkstore_core._state.frameworks import shown_payload
 from alkstore_core.support.tracebacks import trimmed_traceback
 from alkstore_core.support.urls import without_secrets
@@ -25,18 +26,6 @@ def escape_unencodable() -> None:
             # A file that has been read from cannot be reconfigured.
             with contextlib.suppress(OSError):
                 stream.reconfigure(errors="backslashreplace")
-
-
-def shown(text: str) -> str:
-    """Replace unprintable characters with backslash escapes.
-
-    These include terminal escapes, newlines, bidirectional controls and lone surrogates.
-    """
-    if text.isprintable():
-        return text
-    return "".join(
-        sign if sign.isprintable() else sign.encode("unicode_escape").decode() for sign in text
-    )
 
 
 def safe(text: str) -> str:
