@@ -12,11 +12,13 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from alkstore_core import __version__
-from alkstore_core._display.formatting import attempts, percent, run_time, since
+from alkstore_core._display.formatting import attempts, frame_text, percent, run_time, since
+from alkstore_core._display.job_logs import UNFINISHED, numbered
 from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core._job_records.ids import new_id
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
 from alkstore_core._state.messages import needs_canvas_note
+from alkstore_core.fleet._logs import current_line
 from alkstore_core.fleet._reasons import due_time, shown_state
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
@@ -150,6 +152,7 @@ def _environment() -> Environment:
         duration=shown.duration,
         excerpt=shown.excerpt,
         form_value=shown.form_value,
+        frame_text=frame_text,
         kind_and_name=shown.kind_and_name,
         long_name=shown.long_name,
         percent=percent,
@@ -162,6 +165,9 @@ def _environment() -> Environment:
     environment.globals.update(
         CANVAS_NOTES=CANVAS_NOTES,
         COUNTS=COUNTS,
+        UNFINISHED=UNFINISHED,
+        current_line=current_line,
+        numbered=numbered,
         count_by_label=count_by_label,
         event_label=event_label,
         needs_canvas_note=needs_canvas_note,

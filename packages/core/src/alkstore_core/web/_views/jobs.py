@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._display.job_logs import read_runs, read_sample, shown_runs
 from alkstore_core._display.states import state_label
 from alkstore_core._state.chains import later_job
 from alkstore_core._state.flows.holds import list_held
@@ -119,6 +120,17 @@ class JobPages:
                 raise
             messages = await fleet.timeline(ref)
             latest = await later_job(Records(self._store), stored_ref(ref))
+            if logs := await fleet.logs(ref):
+                now = await self._store.now()
+                return self._pages.page(
+                    "left_log.html",
+                    visit,
+                    now=now,
+                    ref=ref,
+                    runs=shown_runs(logs, None, now),
+                    latest=latest and latest.ref,
+                    messages=messages,
+                )
             if not (messages or latest):
                 raise
             return self._pages.page(
@@ -146,7 +158,8 @@ class JobPages:
         past = JobHistory()
         if details.ref:
             past = await read_job_history(records, details.ref, after, has_all_rows=has_all_rows)
-        now = await self._store.now()
+        fleet, now = Fleet(self._store), await self._store.now()
+        runs = await read_runs(fleet, details, now)
         return self._pages.page(
             "job.html",
             visit,
@@ -158,6 +171,8 @@ class JobPages:
             details=details,
             task=await _task_of(self._store, details, now),
             history=past,
+            runs=runs,
+            sample=await read_sample(fleet, details.job, runs, now),
             rows="all" if has_all_rows else None,
             count_states=count_states,
             after=after,

@@ -78,7 +78,8 @@ class SearchPages:
         queues = {source.jobs.name for source in sources}
         if await Records(store).are_supported():
             by_ref = await self._fleet.task_job(kept or text)
-            if by_ref is None and await self._fleet.timeline(text):  # Messages outlast their job.
+            # Messages and logs outlast their job.
+            if not by_ref and (await self._fleet.timeline(text) or await self._fleet.logs(text)):
                 return see_other(url("job", ref=text))
             queues |= {queue.name for each in await self._fleet.workers() for queue in each.queues}
         tasks, fields = await self._tasks(), asked_fields(query)
