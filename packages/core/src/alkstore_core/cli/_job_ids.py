@@ -80,7 +80,7 @@ async def job_key(store: Store, jobs: Selection, given: int | str) -> tuple[int,
         return details.kept.id, details.ref
     if details.job is None:
         state = state_label(details.status.state)
-        raise Refused(f"job {given} has ended: {state}{await _about_chain(store, given)}")
+        raise Refused(f"job {given} has ended: {state}{await about_chain(store, given)}")
     return details.job.id, ""
 
 
@@ -88,14 +88,14 @@ async def task_job(store: Store, jobs: Selection, ref: str) -> JobDetails:
     """Return the live, dead or finished job with a `TaskRef.id`, if it is among `jobs`."""
     details = await Fleet(store).task_job(ref)
     if details is None:
-        why = await _about_chain(store, ref) or "; it may have finished"
+        why = await about_chain(store, ref) or "; it may have finished"
         raise Refused(f"{jobs.name!r} has no job {ref}{why}")
     if not (is_selected(details, jobs) or f".{details.task}".endswith(f".{jobs.name}")):
         raise Refused(f"job {ref} belongs to {details.queue!r}, not {jobs.name!r}")
     return details
 
 
-async def _about_chain(store: Store, given: str) -> str:
+async def about_chain(store: Store, given: str) -> str:
     """Return the end of an error that names the latest job, if a finished job has continued."""
     if (latest := await later_job(Records(store), stored_ref(given))) is None:
         return ""

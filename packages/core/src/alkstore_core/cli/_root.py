@@ -18,6 +18,7 @@ from alkstore_core.cli._commands.fleet import cancel, pause, resume, run_now, wo
 from alkstore_core.cli._commands.jobs import jobs, sweep
 from alkstore_core.cli._commands.listen import listen
 from alkstore_core.cli._commands.locks import locks, release_lock
+from alkstore_core.cli._commands.logs import logs
 from alkstore_core.cli._commands.messages import discard_message, get, send
 from alkstore_core.cli._commands.schedules import schedules
 from alkstore_core.cli._commands.search import rerun, search
@@ -119,6 +120,7 @@ PARTS: Final[tuple[click.Command, ...]] = (
     jobs,
     listen,
     locks,
+    logs,
     pause,
     release_lock,
     rerun,

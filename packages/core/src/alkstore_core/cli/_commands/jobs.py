@@ -6,12 +6,14 @@ import dataclasses
 import json
 from typing import TYPE_CHECKING, Final
 
+import attrs
 import click
 from rich.table import Table
 from rich.text import Text
 
 from alkstore_core import JobState
-from alkstore_core._display.formatting import attempts, since
+from alkstore_core._display.formatting import age, attempts, frame_text, since
+from alkstore_core._display.job_logs import read_runs, read_sample
 from alkstore_core._display.states import COUNTS, QUEUE_FILTERS, state_label
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.selection import sweep_sources
@@ -29,6 +31,7 @@ from alkstore_core.cli._params import (
 )
 from alkstore_core.cli._prompts import mention_absence, mention_failures
 from alkstore_core.cli._render.escaping import lines, payload_line, payload_text, shown
+from alkstore_core.cli._render.job_logs import stack_lines
 from alkstore_core.cli._render.json_fields import job_fields
 from alkstore_core.cli._render.numbers import iso_time, until
 from alkstore_core.cli._render.output import emit, show
@@ -44,12 +47,14 @@ from alkstore_core.cli._snapshots import live
 from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._branches import abridged
+from alkstore_core.fleet._logs import current_line
 from alkstore_core.fleet._reasons import due_time, explain, shown_state
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from alkstore_core import Job, JobSource
+    from alkstore_core._display.job_logs import Sample
     from alkstore_core.fleet import JobDetails, WorkflowDetails
     from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.fleet._values import TimelineEvent
@@ -206,6 +211,8 @@ async def show_one(
             flow = await fleet.workflow(details.ref, offset=after)
             events = await fleet.timeline(details.ref)
         now = await store.now()
+        runs = await read_runs(fleet, details, now)
+        sample = await read_sample(fleet, details.job, runs, now)
     job, status = details.job, details.status
     if as_json:
         fields = (
@@ -218,13 +225,21 @@ async def show_one(
         if flow is not None:
             fields["workflow"] = workflow_json(flow)
         fields |= {"chord_body": details.chord_body} if details.chord_body else {}
+        fields |= _sample_json(sample) if sample else {}
         emit(fields | ({"timeline": timeline_json(events)} if details.ref else {}))
         return
-    _show_job(details, flow, events, now, with_queue=details.queue != source.name)
+    _show_job(details, flow, events, sample, now, with_queue=details.queue != source.name)
+    if runs and details.ref:
+        say(f"for its log, run: {suggested(f'logs {ref_id(details.ref)}')}")
     if flow and (following := after + len(flow.children)) < flow.child_count:
         say(f"for more children, use jobs --id with --after {following}")
     if job and flow and flow.dead_end:
         suggest_rerun(job, flow.dead_end)
+
+
+def _sample_json(sample: Sample) -> dict[str, object]:
+    stacks = [[attrs.asdict(frame) for frame in stack] for stack in sample.stacks]
+    return {"stacks": stacks, "stacks_at": sample.at}
 
 
 async def _show_left_messages(fleet: Fleet, ref: str, *, as_json: bool) -> None:
@@ -248,6 +263,7 @@ def _show_job(
     details: JobDetails,
     flow: WorkflowDetails | None,
     events: Sequence[TimelineEvent],
+    sample: Sample | None,
     now: int,
     *,
     with_queue: bool,
@@ -263,6 +279,7 @@ def _show_job(
         progress = shown(f"{status.progress:.0%} {status.message or ''}")
         fields.add_row(Text("progress", style="dim"), Text(progress))
     show(fields)
+    _show_position(sample, now)
     values = {"arguments": details.kept.arguments} if details.kept else {}
     values |= {"result": details.result} if details.has_result else {}
     bodies = {title: json.dumps(value).encode() for title, value in values.items()}
@@ -281,6 +298,13 @@ def _show_job(
     for error in status.errors:
         show(Text(f"attempt {error.attempt} failed at {iso_time(int(error.at))}", style="dim"))
         show(Text(lines(error.traceback.rstrip())))
+
+
+def _show_position(sample: Sample | None, now: int) -> None:
+    if sample and (line := current_line(sample.stacks)):
+        # A table would truncate a long path, and the line number with it.
+        click.echo(f"running at {frame_text(line)}  (seen {age(now - sample.at)} ago)")
+        click.echo("\n".join(stack_lines(sample.stacks, sample.at)))
 
 
 async def _sweep(
