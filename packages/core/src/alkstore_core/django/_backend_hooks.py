@@ -56,11 +56,19 @@ class QueueHooks(Hooks):
 
     def call_of(self, job: Job) -> tuple[str, dict[str, Any]] | None:
         """Return the path of the function that a job calls, and its arguments by name."""
-        with contextlib.suppress(CodecError):
-            match decode_payload(job.payload):
-                case {"call": {"task": str(path), "args": list(args), "kwargs": dict(kwargs)}}:
-                    return path, _by_name(path, args, kwargs)
-        return None
+        return (call[0], _by_name(*call)) if (call := _stored_call(job)) else None
+
+    def path_of(self, job: Job) -> str | None:
+        """Return the path of the function that a job calls."""
+        return call[0] if (call := _stored_call(job)) else None
+
+
+def _stored_call(job: Job) -> tuple[str, list[Any], dict[str, Any]] | None:
+    with contextlib.suppress(CodecError):
+        match decode_payload(job.payload):
+            case {"call": {"task": str(path), "args": list(args), "kwargs": dict(kwargs)}}:
+                return path, args, kwargs
+    return None
 
 
 def _by_name(path: str, args: list[Any], kwargs: dict[str, Any]) -> dict[str, Any]:

@@ -65,6 +65,10 @@ class Hooks:
             value = checked_functions(name, value)
         super().__setattr__(name, checked_on_dead(value) if name == "on_dead" else value)
 
+    def path_of(self, job: Job) -> str | None:  # noqa: ARG002
+        """Return the first part of `call_of`, without importing the function."""
+        return None
+
     def call_of(self, job: Job) -> tuple[str, dict[str, Any]] | None:  # noqa: ARG002
         """Return the task name and arguments to report for a job, or `None` to use the stored ones.
 

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING
 from alkstore_core._attempts.decision import SUCCESS, Cause
 from alkstore_core._attempts.exceptions import ClaimLost, Retry
 from alkstore_core._attempts.outcomes import Attempt, Outcome, attempt_under_way, ends_the_loop
+from alkstore_core._attempts.stacks import STACK_SOURCES
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
 from alkstore_core.worker._loop.jobs.commits import log_failure
-from alkstore_core.worker._loop.stacks import STACK_SOURCES
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -15,11 +15,11 @@ import logging
 import time
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from alkstore_core._attempts.stacks import LONG_S
 from alkstore_core._job_records.ids import new_id
 from alkstore_core._job_records.logs import UNFINISHED_TTL, excess, next_key, renewed, scan_logs
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import LOOP_LOGGER
-from alkstore_core.worker._loop.stacks import LONG_S
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence

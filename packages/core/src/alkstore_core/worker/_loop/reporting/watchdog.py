@@ -9,9 +9,9 @@ import logging
 import threading
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._attempts.stacks import shown, thread_frames
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
 from alkstore_core.support.native_threads import is_patched
-from alkstore_core.worker._loop.stacks import shown, thread_frames
 
 if TYPE_CHECKING:
     from collections.abc import Generator

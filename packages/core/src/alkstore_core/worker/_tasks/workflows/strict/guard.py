@@ -21,8 +21,8 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 from attrs import Factory, define
 
 from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core._attempts.stacks import watch_coroutine
 from alkstore_core.support.frames import waiting_frames
-from alkstore_core.worker._loop.stacks import watch_coroutine
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_core.worker._tasks.workflows.engine.finalizers import is_collecting
