@@ -124,6 +124,18 @@ def test_worker_logs_one_error_for_each_dead_job(run):
     assert ["shop.jobs.spoil KeyError", "shop.tasks.spoil KeyError"] == lines
 
 
+@pytest.mark.repeat_on("off")
+@pytest.mark.slow
+@pytest.mark.parametrize("run", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("setting", ["on", "off"])
+def test_jobs_have_logs_and_stacks(run, setting):
+    """Plain and async `django.tasks` jobs and one of the App log a line and hang. `KEEP_LOGS`
+    decides whether the line is stored, unless the backend has its own `keep_logs`. Each record
+    names the task's function, and each stack has the line at which that function waits.
+    """
+    run("shop.logs", setting)
+
+
 @pytest.mark.repeat_on("sqlite")
 @pytest.mark.slow
 def test_backend_ends_attempts_like_any_task(run):
