@@ -34,6 +34,13 @@ async def save(store, ref, number, messages, source=("INFO", "shop", None), **fi
     await (await Records(store).writer()).put_records([record(f"log/{ref}/{number:010d}/a", value)])
 
 
+async def report(store, job, at, stacks):
+    """Store the report of a worker that has claimed a job at a time."""
+    value = {"host": "h", "pid": 1, "started_at": at, "seen_at": at, "queues": [], "loops": []}
+    value |= {"jobs": [[job.queue, job.id, 1, at]], "progress": {}, "stacks": {job.id: stacks}}
+    await (await Records(store).writer()).put_records([record("worker/a", value)])
+
+
 async def page(store, address):
     """Return the HTML of a page."""
     async with httpx.AsyncClient(
@@ -42,6 +49,19 @@ async def page(store, address):
         headers={"authorization": f"Bearer {'t' * 16}"},
     ) as client:
         return (await client.get(address, follow_redirects=True)).raise_for_status().text
+
+
+def play(monkeypatch, story):
+    """Advance `story(store)` before each poll of the command, and raise any error it yields."""
+    read, stories = command._read, {}
+
+    async def read_next(store, ref):
+        if error := await anext(stories.setdefault(ref, story(store))):
+            raise error
+        return await read(store, ref)
+
+    monkeypatch.setattr(command, "_read", read_next)
+    monkeypatch.setattr(command, "POLL_S", 0)
 
 
 def test_follow_prints_each_line_once(do, alkstore, monkeypatch):
@@ -66,15 +86,7 @@ def test_follow_prints_each_line_once(do, alkstore, monkeypatch):
         yield
         yield await save(store, ref, 4, "hi", attempt=2, complete=True)
 
-    read, stories = command._read, {}
-
-    async def read_next(store, ref):
-        if error := await anext(stories.setdefault(ref, story(store))):
-            raise error
-        return await read(store, ref)
-
-    monkeypatch.setattr(command, "_read", read_next)
-    monkeypatch.setattr(command, "POLL_S", 0)
+    play(monkeypatch, story)
     done = alkstore("logs", ref, "--follow")
 
     assert done.exit_code == 0, done.output
@@ -85,17 +97,40 @@ def test_follow_prints_each_line_once(do, alkstore, monkeypatch):
     assert done.stderr.count("retrying") == 1
 
 
+@pytest.mark.parametrize("has_late_run", [False, True])
+def test_follow_waits_briefly_for_the_end_of_a_log(do, alkstore, monkeypatch, has_late_run):
+    """A job dies. Either its run never ends, or another with the same start is stored late."""
+    _, ref = do(enqueue)
+
+    async def story(store):
+        handle = await store.queue("t").claim_one("w")
+        yield await save(store, ref, 1, "a", complete=has_late_run)
+        await handle.fail("no")
+        yield
+        if has_late_run:
+            await save(store, ref, 2, "a", complete=True, **{"from": 1})
+        for _ in range(command.LAST_POLLS):
+            yield
+
+    play(monkeypatch, story)
+    runs = map(json.loads, alkstore("logs", ref, "--follow", "--json").stdout.splitlines())
+
+    expected = [("ended", 1)] * 2 if has_late_run else [("running", 1), ("unfinished", 0)]
+    assert [(run["state"], len(run["lines"])) for run in runs] == expected
+
+
 def test_only_the_current_run_is_running(do, alkstore, told):
     """A job has crashed before a redrive and after it. The tools show where its third run is."""
 
     async def prepare(store):
         _, ref = await enqueue(store)
         await (await store.queue("t").claim_one("w")).retry("crashed", 0)
-        await store.queue("t").claim_one("w")
+        job = (await store.queue("t").claim_one("w")).job
         old = [[["old.py", 1, "f", True]]]
+        await report(store, job, job.claimed_at, old)
         await save(store, ref, 1, "a", attempt=2, to=5, stacks=old)
         await save(store, ref, 2, "b", stacks=old)
-        await save(store, ref, 3, "c", attempt=2, stacks=STACKS)
+        await save(store, ref, 3, "c", attempt=2, to=job.claimed_at + 2, stacks=STACKS)
         return await page(store, f"job?ref={ref}")
 
     assert "Running at <code>shop.py:7 in charge" in do(prepare)
@@ -111,10 +146,8 @@ def test_a_report_gives_the_line_of_its_own_claim(do, alkstore, told, age):
 
     async def prepare(store):
         await store.queue("q").enqueue(1)
-        at = (await store.queue("q").claim_one("w")).job.claimed_at - age
-        report = {"host": "h", "pid": 1, "started_at": at, "seen_at": at, "queues": [], "loops": []}
-        report |= {"jobs": [["q", 1, 1, at]], "progress": {}, "stacks": {1: STACKS}}
-        await (await Records(store).writer()).put_records([record("worker/a", report)])
+        job = (await store.queue("q").claim_one("w")).job
+        await report(store, job, job.claimed_at - age, STACKS)
 
     do(prepare)
     assert ("shop.py:7" in alkstore("jobs", "q", "--id", 1).stdout) == (not age)
