@@ -11,6 +11,7 @@ from .model import find, stored_name
 from .workflow import has_failure
 
 REPORT_S = 2
+ALIVE_S = 45
 _KEPT_ERRORS = 25
 _SAMPLE = 6
 """How many jobs of each task to look up, which saves time on bursts."""
@@ -117,7 +118,14 @@ def _failed_steps(claims, sure):
 async def check_findings(world):
     """Once all jobs have ended, nothing is slow or retrying, and only failures are reported."""
     history = world.history
+    # The last report of a killed worker lists its jobs until it expires.
+    is_stale = any(
+        not each.has_left and history.wall_at(each.exited) + ALIVE_S + 1 > world.loop.wall()
+        for each in history.workers
+    )
     for found in await Fleet(world.client.store).findings(max_age=0):
+        if found.code == "job.slow" and is_stale:
+            continue
         claims = [each for each in history.all_claims if each.task == found.subject.task]
         failures = sum(each.action not in {"ack", "release"} for each in claims)
         is_false = found.code == "queue.failing" and failures + _failed_steps(claims, ())[1] < 5
