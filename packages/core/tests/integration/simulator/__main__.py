@@ -19,6 +19,7 @@ from .conversations.generating import TALK, generate_conversations
 from .databases import DATABASES
 from .determinism import real_time
 from .holds import code, releases
+from .job_logs import with_logs
 from .replacing import generate_replacing
 from .scenarios import FEATURES, generate, generate_burst
 from .shrinking import shrink
@@ -28,7 +29,8 @@ from .source import source_of
 
 def _arguments():
     parser = argparse.ArgumentParser(prog="simulator", description=__doc__)
-    add, features = parser.add_argument, [*FEATURES, "unsaved_races", "strict", "switch", "holds"]
+    add = parser.add_argument
+    features = [*FEATURES, "unsaved_races", "strict", "switch", "holds", "logs"]
     add("--engine", choices=DATABASES, default="mem")
     add("--seed", type=int, help="the first seed (default: a random one)")
     add("--count", type=int, help="how many seeds to run (default: 1 if --seed is given)")
@@ -70,7 +72,9 @@ def _scenarios(options):
         draw = generate_replacing if options.replacing else draw
         draw = generate_conversations if options.conversations else draw
         draw = generate_consumers if options.consumers else draw
-        yield draw(seed, options.without, options.always)
+        scenario = draw(seed, options.without, options.always)
+        may_log = draw in {generate, generate_burst, generate_branching}
+        yield with_logs(scenario, options.without, options.always) if may_log else scenario
 
 
 def _show(scenario, violations, log, *, with_source):

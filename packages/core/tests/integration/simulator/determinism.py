@@ -19,6 +19,7 @@ import alkstore_core.worker
 from alkstore_core._blocking import calls
 from alkstore_core._policy import backoff
 from alkstore_core.worker._loop.jobs import isolation
+from alkstore_core.worker._loop.reporting import watchdog
 from alkstore_core.worker._tasks.workflows import versions
 
 from . import threads
@@ -55,6 +56,7 @@ def _install():
     # These are the locks on which a plain function waits for the event loop.
     calls.Lock = threading._allocate_lock = threads.new_lock
     isolation._lines = _PerProcess()
+    watchdog._Watchdog._run = lambda _: None  # It would wake the loop at real times.
     versions._process_version = lambda _pid: f"{versions.PROCESS_PREFIX}{PROCESS.get().number}"
     for found in pkgutil.walk_packages(alkstore_core.worker.__path__, "alkstore_core.worker."):
         for kind in vars(importlib.import_module(found.name)).values():

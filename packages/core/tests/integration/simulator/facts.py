@@ -155,6 +155,29 @@ class Run:
         return max([self.ended, *(call.ended for call in self.calls)])
 
 
+class Line(NamedTuple):
+    """A line that a task has logged."""
+
+    number: int
+    """Its index among the lines of its job."""
+    place: str
+    """Where the code logs it. A run passes each place at most once, unless it retries a step."""
+    call: str | None
+    """The name of the `Call` that logs it."""
+    run: Run
+    at: float
+    length: int
+    is_replaying: bool
+
+    def __str__(self):
+        return f"{self.number} {self.place}"
+
+    @property
+    def step(self):
+        """The checkpoint whose function logs it, or `None`."""
+        return self.call if (self.call or "").startswith(("step", "transaction")) else None
+
+
 @dataclass(eq=False)
 class Job:
     """A job that the application enqueued, or that a run has revealed."""
@@ -169,6 +192,7 @@ class Job:
     """For a child, the job that the application enqueued."""
     scheduled_at: int | None = None
     runs: list[Run] = field(default_factory=list)
+    lines: list[Line] = field(default_factory=list)
     redrives: list[Request] = field(default_factory=list)
     """The answer of each is the dead job's error."""
     cancels: list[Request] = field(default_factory=list)

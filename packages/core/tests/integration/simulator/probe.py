@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import logging
 import math
 import time
 from contextvars import ContextVar
@@ -11,11 +12,14 @@ from uuid import UUID
 
 from alkstore_core.worker import Fail, Retry, Snooze, current_job
 
-from .facts import Branch, Call, Job, Run, Seen
+from .facts import Branch, Call, Job, Line, Run, Seen
 from .loop import PROCESS
 from .model import LONG_S, RETRY_DELAY_S, branches_of, find, forks_around, is_opaque
 
 LEDGER = "ledger"
+LOGGER = logging.getLogger("shop")
+LOGGER.setLevel(logging.INFO)
+LOGGER.propagate = False  # The root's handler collects the workers' own warnings.
 TENANT = ContextVar("tenant", default=None)
 _JOB = ContextVar("job", default=None)
 
@@ -91,6 +95,7 @@ class Probe:
         self._history = history = worker.world.history
         self._body = history.scenario["tasks"][task].get("body", [])
         self._follows_rules = "strict" in history.scenario["tasks"][task]
+        self._logs = history.scenario["tasks"][task].get("logs")
         self.finished = []
         """A list that all branches share. Each step that succeeds adds its name."""
         self._current = current = current_job()
@@ -122,6 +127,7 @@ class Probe:
         _JOB.set(self._run.job)
         if self._history.scenario.get("around") and "tenant" not in self._current.headers:
             self._history.violate("on_enqueue", f"{self._run.job} lacks the hook's header")
+        self.log("start")
         return self
 
     def __exit__(self, kind, error, _traceback):
@@ -132,6 +138,21 @@ class Probe:
         elif error is not None and "Suspended" in repr(error):
             run.ending = "suspended"
         self._note(f"{run.ending} {run.value if kind is None or run.value else run.waits}")
+
+    def log(self, place, call=None):
+        """Log a line if the task does so. A chatty one adds several that are too long."""
+        if not self._logs:
+            return
+        history, job, is_replaying = self._history, self._run.job, self._current.is_replaying
+        verb = "replays" if is_replaying else "writes"
+        history.note(f"{self._worker}: {job} {verb} line {len(job.lines)} {place}")
+        for n in range(7 if self._logs == "chatty" else 1):
+            number, own = len(job.lines), place + "+" * n
+            text = f"{number} {own} of {job.key}".ljust(2500 if n else 0, ".")
+            job.lines.append(
+                Line(number, own, call, self._run, history.now(), len(text), is_replaying)
+            )
+            LOGGER.info("%s", text)
 
     def returned(self, value):
         """Record the function's result."""
@@ -359,6 +380,7 @@ class Probe:
         self._run.calls.append(call)
         self._note(f"calls {name}")
         try:
+            self.log(f"in {name}", name)
             yield call
             call.outcome = "ok"
         except Exception:

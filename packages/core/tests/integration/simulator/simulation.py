@@ -37,6 +37,7 @@ from .determinism import deterministic
 from .ending import check_leftovers, finish
 from .events import Events
 from .holds.running import run_holds
+from .job_logs import check_job_logs
 from .loop import StuckError, VirtualLoop
 from .replacing import TASK, run_replacing
 from .world import World
@@ -101,6 +102,7 @@ async def _run(world, cleans_up):
         history.violations += check(history)
     await check_details(world)
     await check_record_keys(world)
+    await check_job_logs(world)
     if is_brief:
         return
     for check in (check_workers, check_listed_schedules, check_statistics, check_findings):

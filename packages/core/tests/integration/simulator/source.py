@@ -73,6 +73,7 @@ class _Writer:
         self.definitions = []
         self._version = version
         self._forks = 0
+        self._logs = "logs" in task
         self._names = task.get("names", "literal")
         self._is_plain = task.get("plain", False)
         self.define, self.wait = ("def", "") if self._is_plain else ("async def", "await ")
@@ -82,7 +83,9 @@ class _Writer:
         """Define the function, and return the expression that calls it."""
         lines = ["out = []"]
         for node in in_version(nodes, self._version):
+            lines += [f"probe.log('before ' + {_own(node)})"] * self._logs
             lines += getattr(self, f"_{node['do']}")(node, self._name(node, in_loop), in_loop)
+            lines += [f"probe.log('after ' + {_own(node)})"] * self._logs
         name = f"part{len(self.definitions)}"
         body = "".join(f"    {line}\n" for line in [*lines, "return out"])
         self.definitions.append(f"{self.define} {name}(job, probe, at):\n{body}")
