@@ -38,7 +38,7 @@ def demo(tmp_path, *options, directory=CENSUS):
 async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, request):
     """The census demo counts source code with background jobs, and one of its workers is killed
     during a job. The demo still prints the right totals, along with working links to its jobs
-    on the status page.
+    on the status page. The killed job's page has the log of both attempts.
     """
     options = ["--url", request.getfixturevalue("postgres_url")] if engine == "postgres" else []
     ran = demo(tmp_path, *options)
@@ -62,6 +62,9 @@ async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, r
     assert "finished jobs of census.count_files , census.count_package" in overview
     assert 4 == len(re.findall(r"census\.count_\w+ \d+ {.*?[}…] succeeded", jobs))
     assert re.search(r"Timeline .* crashed .* attempt \d+ succeeded", killed)
+    assert 2 == killed.count("Reading 3 files of")
+    assert "Added 9 lines to the totals" in killed
+    assert "An earlier attempt has already added these files" in killed
     assert re.search(r"list step done .*count_files child succeeded .*publish \w+ done", workflow)
 
 

@@ -5,6 +5,7 @@ Run its workers with `alkstore worker census:app --processes 3`.
 
 import asyncio
 import json
+import logging
 import re
 import uuid
 from collections.abc import AsyncIterator
@@ -23,6 +24,8 @@ from database import censuses, engine, packages
 
 FILES_PER_JOB = 10
 FUNCTION = re.compile(rb"^[ \t]*(?:async )?def ", re.MULTILINE)
+
+log = logging.getLogger(__name__)
 
 
 @dataclass
@@ -51,7 +54,8 @@ async def lifespan(_: Store) -> AsyncIterator[None]:
         await engine.dispose()
 
 
-app = App(concurrency=4, lifespan=lifespan, keep_finished=timedelta(days=7))  # uses ALKSTORE_URL
+# Uses ALKSTORE_URL.
+app = App(concurrency=4, lifespan=lifespan, keep_finished=timedelta(days=7), keep_logs=True)
 
 
 # 1. Rows and jobs commit together.
@@ -102,6 +106,7 @@ async def publish_totals(tx: AsyncConnection, census: str, name: str) -> Counts:
 @app.task(max_attempts=10, backoff=1, around=[kill_one_worker])  # drop `around` in your copy
 async def count_files(census: str, package: str, paths: list[Path]) -> None:
     """Add some files to the totals of their package."""
+    log.info("Reading %d files of %s", len(paths), package)
     sources = await asyncio.to_thread(lambda: [path.read_bytes() for path in paths])
     counts = Counts(
         files=len(sources),
@@ -109,8 +114,12 @@ async def count_files(census: str, package: str, paths: list[Path]) -> None:
         functions=sum(len(FUNCTION.findall(source)) for source in sources),
     )
     async with engine.begin() as tx:
-        if await current_job().once(tx, "add"):
+        if is_first := await current_job().once(tx, "add"):
             await tx.execute(add(packages, counts).filter_by(census=census, name=package))
+    if is_first:
+        log.info("Added %d lines to the totals", counts.lines)
+    else:
+        log.info("An earlier attempt has already added these files")
 
 
 def add(table: Table, counts: Counts) -> Update:
