@@ -287,3 +287,19 @@ def test_same_seeds_give_the_same_simulation_log():
     arguments = ("--seed", 100, "--count", 3, "--verbose", "--no-shrink")
     first, second = (simulate(*arguments).splitlines()[:-1] for _ in range(2))
     assert first == second
+
+
+@pytest.mark.slow
+@pytest.mark.repeat
+def test_log_of_a_job_with_many_runs_stays_within_its_limits(tmp_path):
+    """Two simulated workflows log in more runs, or more bytes, than a job keeps. Generated ones are
+    rarely that long. Each keeps its first and last run, and stays within the limits.
+    """
+    for logs, times in (("brief", 55), ("chatty", 8)):
+        loop = {"do": "loop", "name": "loop2", "times": times}
+        loop["body"] = [{"do": "sleep", "name": "sleep1"}]
+        task = {"options": {"keep_logs": True}, "logs": logs, "strict": [1, 2], "body": [loop]}
+        events = [{"do": "enqueue", "job": "j0", "task": "t0"}]
+        scenario = {"seed": 1, "brief": True, "tasks": {"t0": task}, "events": events}
+        (tmp_path / f"{logs}.py").write_text(repr(scenario))
+    assert "2 of 2" in simulate("--replay", *tmp_path.glob("*.py"), "--no-shrink")

@@ -100,7 +100,7 @@ def _faithful(history, job, logs):
 
 def _may_have_expired(history, job):
     is_kept = history.scenario.get("keeps") or history.options(job).get("keep_result", True)
-    is_old = job.runs and history.wall() - job.runs[-1].wall > STATUS_S
+    is_old = job.runs and history.wall() - history.wall_at(job.runs[-1].began) > STATUS_S
     return is_old and not is_kept and job.state not in {"live", "dead"}
 
 
