@@ -10,7 +10,7 @@ from collections import Counter
 
 from alkstore_core.fleet import Fleet
 
-from .model import stored_name
+from .model import stored_name, walk
 from .probe import LOGGER
 
 SHARE = 0.4
@@ -138,7 +138,10 @@ def _once(history, job, logs):
     """Without faults and failures, an `App.workflow` stores the line of each place once."""
     is_strict = history.scenario["tasks"][job.task].get("strict") == [1, 2]
     is_smooth = all(run.ending in {"suspended", "returned"} for run in job.runs)
-    if not (is_strict and is_smooth) or history.was_touched(job) or history.has_new_code(job):
+    # Limitation: a replay may never reach a checkpoint that `job.changed` names, so the lines
+    # before it count as new.
+    has_changes = any("only" in node for node, _ in walk(history.body(job)))
+    if not (is_strict and is_smooth) or history.was_touched(job) or has_changes:
         return
     lines = (job.lines[number] for number, _ in _stored(logs))
     for place, count in Counter(line.place for line in lines if not line.call).items():
