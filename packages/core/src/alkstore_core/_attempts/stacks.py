@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-import inspect
 import itertools
 import sys
 import threading
 import traceback
 import weakref
 from contextvars import ContextVar
+from types import CoroutineType
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core.support.frames import LIBRARIES, module_of, waiting_frames
+from alkstore_core.support.frames import LIBRARIES, module_of, top_frame, waiting_frames
 from alkstore_core.support.logs import is_own
 from alkstore_core.support.native_threads import is_patched
 
@@ -45,14 +45,18 @@ class StackSources(set[Any]):
         """Return the distinct stacks of the job that `task` runs, the most telling one first."""
         threads = map(thread_frames, self.copy())
         found = filter(None, itertools.chain(threads, map(waiting_frames, self._roots(task))))
-        ordered = sorted(itertools.islice(found, MAX_SAMPLED), key=_is_delegating)
+        distinct = {
+            tuple((id(each.f_code), each.f_lasti) for each in frames): frames
+            for frames in itertools.islice(found, MAX_SAMPLED)
+        }
+        ordered = sorted(distinct.values(), key=_is_delegating)
         stacks = [stack for frames in ordered if (stack := shown(frames, package))]
         own = [stack for stack in stacks if any(in_app for *_, in_app in stack)]
         return list(dict.fromkeys(own or stacks))[:MAX_STACKS]
 
     def is_in(self, task: asyncio.Task[Any], frames: list[FrameType]) -> bool:
         """Return whether a thread with these frames is running one of the job's coroutines."""
-        return any(getattr(each, "cr_frame", None) in frames for each in self._roots(task))
+        return any(each in frames for root in self._roots(task) for each in waiting_frames(root))
 
     def _roots(self, task: asyncio.Task[Any]) -> list[Any]:
         # `keyrefs` is safe while another thread adds a coroutine.
@@ -67,7 +71,7 @@ def current_thread() -> Any:
 
 def watch_coroutine(coroutine: object) -> None:
     """Sample a coroutine with the calling job, whose own chain of awaits does not lead to it."""
-    if (sources := STACK_SOURCES.get(None)) is not None and inspect.iscoroutine(coroutine):
+    if (sources := STACK_SOURCES.get(None)) is not None and type(coroutine) is CoroutineType:
         if sources.coroutines is None:
             sources.coroutines = weakref.WeakKeyDictionary()
         sources.coroutines[coroutine] = None
@@ -75,7 +79,7 @@ def watch_coroutine(coroutine: object) -> None:
 
 def thread_frames(thread: Any) -> list[FrameType]:
     """Return the frames of a job in a result of `current_thread`, innermost first."""
-    top = sys._current_frames().get(thread) if isinstance(thread, int) else thread.gr_frame  # noqa: SLF001 - documented.
+    top = top_frame(thread) if isinstance(thread, int) else thread.gr_frame
     frames = (frame for frame, _ in traceback.walk_stack(top)) if top else ()
     return [*itertools.takewhile(lambda frame: module_of(frame) not in _STARTERS, frames)]
 

@@ -65,7 +65,7 @@ def play(monkeypatch, story):
 
 
 def test_follow_prints_each_line_once(do, alkstore, monkeypatch):
-    """Between polls, lines are taken back or dropped, the database fails, runs are trimmed, and the
+    """Between polls, lines are dropped, the database fails, runs are trimmed, and the
     job ends before its log does. The command marks the gaps, and ends after the last line.
     """
     _, ref = do(enqueue)
@@ -73,7 +73,7 @@ def test_follow_prints_each_line_once(do, alkstore, monkeypatch):
     async def story(store):
         yield
         handle = await store.queue("t").claim_one("w")
-        for messages, omitted in [("xy", 0), ("", 0), ("ya", 0), ("yab", 0), ("ybc", 1)]:
+        for messages, omitted in [("", 0), ("y", 0), ("ya", 0), ("yab", 0), ("ybc", 1)]:
             yield await save(store, ref, 1, messages, omitted=omitted, stacks=STACKS)
         yield DatabaseError("down")
         yield DatabaseError("down")
@@ -91,7 +91,7 @@ def test_follow_prints_each_line_once(do, alkstore, monkeypatch):
 
     assert done.exit_code == 0, done.output
     assert re.sub(r".* INFO shop: |, started .*", "", done.stdout).splitlines() == [
-        *("-- run 1 (running): attempt 1", *"xyabc", "-- 2 lines omitted", *"fg"),
+        *("-- run 1 (running): attempt 1", *"yabc", "-- 2 lines omitted", *"fg"),
         *("-- 2 runs omitted", "-- run 4 (running): attempt 2", *"hi"),
     ]
     assert done.stderr.count("retrying") == 1

@@ -2,6 +2,9 @@
 
 import asyncio
 import copy
+import gc
+import os
+import sys
 import threading
 
 import pytest
@@ -10,12 +13,13 @@ from log_rig import WithLogs, log, messages
 from task_rig import counts, running
 from waiting import until
 
-from alkstore_core import current_job
+from alkstore_core import App, current_job
 from alkstore_core.fleet import Fleet, Frame
 from alkstore_core.fleet._logs import current_line
+from alkstore_core.support.frames import top_frame
 from alkstore_core.worker._loop.reporting import reporter, watchdog
 
-pytestmark = [on_memory, pytest.mark.interpreter]
+pytestmark = pytest.mark.interpreter
 
 
 class Hang:
@@ -58,6 +62,34 @@ async def reported(app, store, clock, hang):
         return await until(stacks)
 
 
+def test_no_collection_while_frames_are_listed(monkeypatch):
+    """Python 3.11 can deadlock in a garbage collection there, so it is paused and then restored."""
+    before = gc.isenabled()
+    monkeypatch.setattr(sys, "_current_frames", lambda: {1: gc.isenabled()})
+    assert (top_frame(1), gc.isenabled()) == (before and sys.version_info >= (3, 12), before)
+
+
+async def test_stacks_add_no_commit_on_sqlite(sqlite_store, clock, hang):
+    """A job without a log becomes long. Its stack waits for a report that is due anyway."""
+    app, fleet = App(sqlite_store, grace=0), Fleet(sqlite_store)
+
+    async def busy():
+        return [worker for worker in await fleet.workers() if worker.jobs]
+
+    async def report_after(seconds):
+        await clock.advance(seconds)
+        await reporter._reporters[sqlite_store, os.getpid()]._tick()
+        return (await busy())[0]
+
+    await app.task(lambda: hang.plain(0), name="t").enqueue()
+    async with running(app):
+        await until(hang.entered.is_set)
+        await until(busy)
+        assert (await report_after(0)).seen_at == (await report_after(3)).seen_at
+        assert current_line((await report_after(12)).jobs[0].stacks) == hang.line("plain")
+
+
+@on_memory
 class TestStacks(WithLogs):
     """Stacks in the worker's report, in logs and in warnings."""
 
@@ -115,6 +147,44 @@ class TestStacks(WithLogs):
             await counts(store.queue("t"), processing=0)
         (run,) = await Fleet(store).logs(ref.id)
         assert (run.complete, current_line(run.stacks)) == (True, hang.line("coroutine"))
+
+    async def test_shutdown_stores_the_log_of_a_thread(self, app, store, hang):
+        """A plain function outlasts its worker's grace period. Its line and stack are stored."""
+        ref = await app.task(lambda: hang.plain(log.info("calling")), name="t").enqueue()
+        async with running(app):
+            await until(hang.entered.is_set)
+        (run,) = await Fleet(store).logs(ref.id)
+        assert (len(run.lines), current_line(run.stacks)) == (1, hang.line("plain"))
+
+    @pytest.mark.parametrize("is_forbidden", [False, True])
+    async def test_sampling_does_no_harm(self, app, store, hang, monkeypatch, is_forbidden):
+        """A job awaits a proxy, or frames cannot be read. It can be cancelled all the same."""
+        read = []
+
+        class Proxy:
+            def __await__(self):
+                return self
+
+            def __next__(self):
+                hang.entered.set()
+
+            def __getattr__(self, name):
+                read.append(name)
+                raise AttributeError(name)
+
+        @app.task(name="t")
+        async def work():
+            await Proxy()
+
+        if is_forbidden:
+            monkeypatch.setattr("alkstore_core._attempts.stacks.waiting_frames", None)
+        ref = await work.enqueue()
+        async with running(app):
+            await until(hang.entered.is_set)
+            await ref.cancel()
+            await counts(store.queue("t"), processing=0)
+        assert "cr_frame" not in read
+        assert len(await Fleet(store).logs(ref.id)) == (not is_forbidden)
 
     @pytest.mark.usefixtures("quick_writes")
     async def test_hung_thread_does_not_restore_its_log(self, app, store, clock, hang):

@@ -40,6 +40,27 @@ class TestReplays(WithLogs):
         await settle(app)
         assert await flat(store, ref) == ["a", "b", "c", "d", "e False"]
 
+    async def test_task_keeps_what_may_be_new(self, app, store):
+        """An `@app.task` waits and is retried. Warnings, middlewares and a retry's start stay."""
+
+        async def middleware(_, call_next):
+            log.info("enter")
+            await call_next()
+
+        @app.task(middlewares=[middleware], max_attempts=2)
+        async def flow(warns: bool):
+            (log.warning if warns else log.info)("start")
+            await current_job().step("pay", int)
+            (log.warning if warns else log.info)("paid")
+            await current_job().sleep("rest", 1)
+            raise OSError
+
+        quiet, loud = await flow.enqueue(warns=False), await flow.enqueue(warns=True)
+        await settle(app)
+        lines = ["enter", "start", "paid"]
+        assert await messages(store, quiet) == [lines, lines[:1], lines[:2]]
+        assert await messages(store, loud) == [lines] * 3
+
     async def test_branches_log_once(self, app, store):
         """Branches of two forks skip, end and start between waits. Each line is stored once."""
 
@@ -122,6 +143,24 @@ class TestReplays(WithLogs):
         await drain(app)
         await settle(deployed)
         assert await flat(store, ref) == ["a", "b", "c False"]
+
+    async def test_deploy_removes_a_wait_in_a_branch(self, app, store):
+        """A branch of an `@app.task` no longer gets to its saved wait. Its next line is stored."""
+        waits = ["rest"]
+
+        async def branch(_):
+            await current_job().step("pay", int)
+            if waits:
+                await current_job().sleep(waits.pop(), 1)
+            log.info("new")
+
+        @app.task
+        async def flow():
+            await current_job().map("items", branch, [0])
+
+        ref = await flow.enqueue()
+        await settle(app)
+        assert await flat(store, ref) == ["new"]
 
     @both
     async def test_redriven_branch_is_new(self, app, store, kind):

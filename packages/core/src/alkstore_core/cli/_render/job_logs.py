@@ -38,7 +38,7 @@ class LogPrinter:
             # A run's number changes if an overlapping run is stored before it.
             starts[start := run.log.started_at] += 1
             state, printed = before.get(key := (start, starts[start]), (None, ()))
-            self._seen[key] = run.state, run.log.lines or printed
+            self._seen[key] = run.state, run.log.lines
             added = tuple(_new_lines(run.log.lines, printed))
             if not added and state == run.state:
                 continue
@@ -75,10 +75,6 @@ class LogPrinter:
 
 def _new_lines(stored: Sequence[LogLine], printed: Sequence[LogLine]) -> Iterator[LogLine]:
     """Yield the lines that an earlier reading lacks, each with how many were missed before it."""
-    if stored and printed and stored[0] != printed[0] and not stored[0].omitted_before:
-        # The run has taken back its first lines as replayed, so its positions have started over.
-        yield from (line for line in stored if line not in printed)
-        return
     last = sum(line.omitted_before + 1 for line in printed)
     for number, line in numbered(stored):
         if number > last:

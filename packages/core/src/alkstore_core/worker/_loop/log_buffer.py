@@ -44,7 +44,7 @@ class LogBuffer:
         self._lock, self._process = _Lock(), os.getpid()
         self._head: list[bytes] = []
         self._tail: deque[bytes] = deque()
-        self._head_size = self._tail_size = self._omitted = 0
+        self._head_size = self._tail_size = self._omitted = self._confirmed = 0
         self.replayed: deque[bytes] = deque(maxlen=REPLAYED_LINES)
         """The last lines that were left out because an earlier run has them."""
 
@@ -74,12 +74,17 @@ class LogBuffer:
         if stacks and stacks != self.stacks:
             self.stacks, self.has_changed = stacks, True
 
+    def confirm(self) -> None:
+        """Exempt the lines so far from `mark_replayed`."""
+        self._confirmed = len(self._head)
+
     def mark_replayed(self) -> None:
-        """Take back the lines so far. An `App.task` learns at its first step that it replays."""
+        """Take back the latest lines. An `App.task` learns at its first step that it replays."""
         with self._lock:
-            self.replayed.extend((*self._head, *self._tail))
-            self._head, self._tail = [], deque()
-            self._head_size = self._tail_size = self._omitted = 0
+            if not (self.key or self._tail):
+                self.replayed.extend(self._head[self._confirmed :])
+                del self._head[self._confirmed :]
+                self._head_size = sum(map(len, self._head))
 
     def keep_replayed(self) -> None:
         """Keep the last replayed lines after all, because the replay has not reached its end."""

@@ -34,6 +34,8 @@ if TYPE_CHECKING:
 TICK_S: Final = 0.5
 """The real seconds between checks for runs that have become long."""
 TICKS_PER_WRITE: Final = 10
+SLICE_S: Final = 0.01
+"""The seconds for which sampling may hold up the event loop."""
 RUNS_PER_WRITE: Final = 100
 
 _log = logging.getLogger(LOOP_LOGGER)
@@ -63,13 +65,16 @@ class LogWriter:
         """Keep the stored logs of the long ones among `runs` up to date, until cancelled."""
         for tick in itertools.count():
             await asyncio.sleep(TICK_S)
-            long_since = time.monotonic() - LONG_S
-            for run in runs:
+            long_since, pause_at = time.monotonic() - LONG_S, time.monotonic() + SLICE_S
+            for run in tuple(runs):
                 if (log := run.log) is None or log.began > long_since:
                     continue
                 # After its first write, a run shares one commit with the others.
                 if not (log.stacks or log.key) or tick % TICKS_PER_WRITE == 0:
                     self.update(run)
+                    if time.monotonic() >= pause_at:
+                        await asyncio.sleep(0)
+                        pause_at = time.monotonic() + SLICE_S
 
     def update(self, run: Run) -> None:
         """Sample a run's stacks, and queue a write of its log if that has changed."""

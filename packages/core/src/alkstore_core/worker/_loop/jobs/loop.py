@@ -308,6 +308,7 @@ class Loop(Runner):
                     else:
                         await self._alarm.wait()
             await self._refund()
+            await self._completer.logs.flush()
         finally:
             self._records.runtime.on_cancel.remove(self._prefetched.deleted)
             self._leave_behind()

@@ -9,12 +9,12 @@ log record, which it does before it takes a handler's lock.
 from __future__ import annotations
 
 import logging
-import sys
 import threading
 import time
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import JobInterrupted
+from alkstore_core.support.frames import top_frame
 from alkstore_core.support.native_threads import is_patched
 
 if TYPE_CHECKING:
@@ -116,7 +116,7 @@ class _RecordFactory:
 
 def _is_logging(thread: int) -> bool:
     """Return whether a thread is inside a function of the `logging` module."""
-    frame = sys._current_frames().get(thread)  # noqa: SLF001 - documented.
+    frame = top_frame(thread)
     while frame is not None and frame.f_globals is not vars(logging):
         frame = frame.f_back
     return frame is not None

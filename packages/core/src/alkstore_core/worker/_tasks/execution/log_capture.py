@@ -46,12 +46,16 @@ def _capture(record: logging.LogRecord) -> None:
             return
         step, is_replayed = attempt.position()
         line = _encode(record, step)
-        if is_replayed:
+        # An `App.task` may do real work between its steps, so a warning there can be new.
+        is_warning = record.levelno >= logging.WARNING
+        if is_replayed and (attempt.run.route.executor.task.is_workflow or not is_warning):
             log.replayed.append(line)
             return
         if log.replayed:
             attempt.check_replay()
         log.add(line)
+        if is_warning:
+            log.confirm()
     except _ERRORS:
         return  # A record that lacks the standard attributes must not fail the job.
 
