@@ -167,6 +167,33 @@ class TestWrites(WithLogs):
         assert (len(calls), events.count("alkstore.logs.unsaved")) == (1, failures - 1)
         assert await messages(store, ref) == ([["paid"]] if failures == 1 else [])
 
+    @pytest.mark.parametrize("can_read_ahead", [True, False])
+    async def test_worker_finds_earlier_logs(self, app, store, clock, monkeypatch, can_read_ahead):
+        """A worker finishes a new job and a redriven, silent one. Both are kept with their logs."""
+        calls = [dies]
+
+        @app.task(name="t", keep_finished=DAY)
+        async def work(text: str):
+            if calls:
+                calls.pop()()
+            await until(lambda: current_job()._context.run.has_logs is not None)
+            if text:
+                log.info(text)
+
+        old = await work.enqueue("")
+        await drain(app)
+        await redrive(store, old)
+        new = await work.enqueue("new")
+        with monkeypatch.context() as patch:
+            if not can_read_ahead:
+                patch.setattr(Records, "filled_prefixes", None)
+            async with running(app):
+                await counts(store.queue("t"), ready=0, processing=0)
+        await pass_time(store, clock, DAY - 1)
+        assert [await messages(store, ref) for ref in (old, new)] == [[["last words"]], [["new"]]]
+        assert await Fleet(store).delete_finished(all=True)
+        assert await messages(store, new) == []
+
     @on_memory
     async def test_middleware_saves_the_outcome(self, app, store, clock):
         """A middleware acknowledges the job itself. The log is stored for the whole retention."""

@@ -127,7 +127,7 @@ def _complete(history, job, logs):
         # A thread or a step may go on after the worker has decided the outcome.
         until = min(run.ended, run.began + timeout, run.worker.grace_ends, run.claim.settled)
         is_dropped = is_trimmed and run not in kept_runs and run not in {job.runs[0], job.runs[-1]}
-        # Limitation: a thread that a shutdown leaves running loses its last lines, as in a kill.
+        # The log of a thread that a shutdown leaves running is a separate write, which can fail.
         is_saved = run.claim.is_saved and run.claim.action != "refund"
         is_due = is_saved and line.at < until and not (run in cut_runs or is_dropped)
         if is_due and line.number not in stored:

@@ -145,8 +145,13 @@ class Completer:
         self.logs.ended.clear()
 
     def ack(self, run: Run) -> None:
-        """Queue the acknowledgement of a successful job that has nothing else to store."""
-        self._plain.append(run)
+        """Queue the acknowledgement of a successful job that has at most a log to store."""
+        if (log := run.log) is not None:
+            run.route.executor.end_log(run, log)
+        if log is None or (log.is_empty and run.has_logs is False):
+            self._plain.append(run)
+        else:
+            (self._others[run],) = plain_acks([run])
 
     def add(self, run: Run, settlement: Settlement) -> None:
         """Queue a job's outcome for the next `flush`."""

@@ -85,6 +85,7 @@ class Dispatcher:
             self._fail(error)
         finally:
             self._intake.end_claim()
+            self._completer.logs.has_claimed.set()
 
     def admitted(self, rejected: int) -> None:
         """Go on after prefetched jobs were checked, and `rejected` of them may not start."""

@@ -5,6 +5,7 @@ and the log is written after it.
 
 A job's row does not show whether the job has run before, since snoozes and redrives reuse attempt
 numbers. So each batch of writes first reads the earlier logs, to number, trim and renew them.
+`read_ahead` saves that round trip for the jobs that have none.
 """
 
 from __future__ import annotations
@@ -17,7 +18,14 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._attempts.stacks import LONG_S
 from alkstore_core._job_records.ids import new_id
-from alkstore_core._job_records.logs import UNFINISHED_TTL, excess, next_key, renewed, scan_logs
+from alkstore_core._job_records.logs import (
+    UNFINISHED_TTL,
+    excess,
+    log_prefix,
+    next_key,
+    renewed,
+    scan_logs,
+)
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import LOOP_LOGGER
 
@@ -56,10 +64,27 @@ class LogWriter:
         self._label = label
         self._event = events
         self._ready = ready
+        self.has_claimed = asyncio.Event()
+        """Set when the worker may have new jobs."""
         self.running: set[Run] = set()
         """The unfinished runs whose logs are to be written."""
         self.ended: dict[Run, bool] = {}
         """The runs whose outcome was saved without their log, and whether it finished the job."""
+
+    async def read_ahead(self, claimed: Callable[[], Iterable[Run]]) -> None:
+        """Find out which claimed jobs have earlier logs while they run, until cancelled."""
+        while await self.has_claimed.wait():
+            self.has_claimed.clear()
+            await self._find_logs(run for run in claimed() if run.route.executor.keeps_logs)
+
+    async def _find_logs(self, runs: Iterable[Run]) -> None:
+        prefixes = {r: log_prefix(r.ref) for r in runs if r.has_logs is None and not r.finished}
+        try:
+            filled = await self._records.filled_prefixes(prefixes.values())
+        except Exception:  # noqa: BLE001 - their writes then read for themselves.
+            filled = set(prefixes.values())
+        for run, prefix in prefixes.items():
+            run.has_logs = prefix in filled
 
     async def follow(self, runs: Iterable[Run]) -> None:
         """Keep the stored logs of the long ones among `runs` up to date, until cancelled."""
@@ -143,6 +168,7 @@ class LogWriter:
         unread = [
             run
             for run, log in logs.items()
+            if run.has_logs is not False
             if runs[run] or (not log.is_empty and (run.finished or not log.key))
         ]
         found = scan_logs(self._records.reader(), [run.ref for run in unread])

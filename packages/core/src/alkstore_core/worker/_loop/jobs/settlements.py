@@ -69,7 +69,9 @@ def in_batches(waiting: Batch) -> Iterator[Batch]:
         length = _size(each) if each.records or each.jobs else 0
         if run.log is not None:
             length += HEAD_BYTES + TAIL_BYTES  # The log is added later.
-        if each.finished and (kept := each.finished_job):
+        if run.kept:
+            length += run.size
+        elif each.finished and (kept := each.finished_job):
             length += len(kept.arguments) + len(kept.details or "")
         if batch and (size + length > BATCH_BYTES or len(batch) == CHUNK or each.claim.id in ids):
             yield batch
