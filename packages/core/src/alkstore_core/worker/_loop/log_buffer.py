@@ -97,15 +97,11 @@ class LogBuffer:
         with self._lock:
             self.has_changed = False
             lines, head, omitted = [*self._head, *self._tail], len(self._head), self._omitted
-        fields = {
-            "attempt": job.attempts,
-            "worker": job.worker_id,
-            "complete": complete,
-            "from": round(self._started_at, 3),
-            "to": round(self._now(), 3),
-            "ttl": self.ttl,
-            "head": head,
-            "omitted": omitted,
-            "stacks": self.stacks,
-        }
-        return f'{json.dumps(fields)[:-1]}, "lines": [{b",".join(lines).decode()}]}}'
+        # Every job pays for this, and `json.dumps` of a dict takes several times as long.
+        stacks = json.dumps(self.stacks) if self.stacks else "[]"
+        return (
+            f'{{"attempt":{job.attempts},"worker":{json.dumps(job.worker_id)},"ttl":{self.ttl},'
+            f'"complete":{"true" if complete else "false"},"stacks":{stacks},'
+            f'"from":{self._started_at:.3f},"to":{self._now():.3f},'
+            f'"head":{head},"omitted":{omitted},"lines":[{b",".join(lines).decode()}]}}'
+        )

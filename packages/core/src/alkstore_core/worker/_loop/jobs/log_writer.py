@@ -17,7 +17,6 @@ import time
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._attempts.stacks import LONG_S
-from alkstore_core._job_records.ids import new_id
 from alkstore_core._job_records.logs import (
     UNFINISHED_TTL,
     excess,
@@ -26,6 +25,7 @@ from alkstore_core._job_records.logs import (
     renewed,
     scan_logs,
 )
+from alkstore_core._store.records import new_ids
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import LOOP_LOGGER
 
@@ -173,23 +173,32 @@ class LogWriter:
         ]
         found = scan_logs(self._records.reader(), [run.ref for run in unread])
         earlier = dict(zip(unread, [each async for each in found], strict=True))
+        # Create the ids together, because each read of random bytes releases the GIL.
         return {
-            run: _writes(run, log, earlier.get(run, ()), complete=run in complete, last=runs[run])
-            for run, log in logs.items()
+            run: _writes(
+                run, log, earlier.get(run, ()), id_, complete=run in complete, last=runs[run]
+            )
+            for (run, log), id_ in zip(logs.items(), new_ids(len(logs)), strict=True)
         }
 
 
 def _writes(
-    run: Run, log: LogBuffer, stored: Sequence[StoredRecord], *, complete: bool, last: bool
+    run: Run,
+    log: LogBuffer,
+    stored: Sequence[StoredRecord],
+    id_: str,
+    *,
+    complete: bool,
+    last: bool,
 ) -> _Writes:
     earlier = [each for each in stored if each.key != log.key]
     records: list[RecordWrite] = []
     dropped: Sequence[StoredRecord] = ()
     if not log.is_empty:
-        log.key = log.key or next_key(run.ref, earlier)
+        log.key = log.key or next_key(run.ref, earlier, id_)
         value = log.encode(run.job, complete=complete)
         ttl = log.ttl if last else min(log.ttl, UNFINISHED_TTL)
-        records.append(RecordWrite(log.key, value, new_id(), ttl, run.ref))
+        records.append(RecordWrite(log.key, value, id_, ttl, run.ref))
         dropped = excess(earlier, records[0]) if earlier else ()
     if last:
         records += [renewed(each, log.ttl) for each in earlier if each not in dropped]

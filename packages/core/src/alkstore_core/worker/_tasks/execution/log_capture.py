@@ -42,10 +42,11 @@ def _capture(record: logging.LogRecord) -> None:
     if attempt is None or (log := attempt.run.log) is None:
         return
     try:
-        if record.levelno < logging.INFO or is_own(record.name):
+        step, is_replayed = attempt.position() if attempt.workflow else (None, False)
+        if not (source := _source(record.levelno, record.levelname, record.name, step)):
             return
-        step, is_replayed = attempt.position()
-        line = _encode(record, step)
+        message = _text(_message(record), LINE_CHARS)
+        line = f"[{int(record.created * 1000)},{source},{message}]".encode()
         # An `App.task` may do real work between its steps, so a warning there can be new.
         is_warning = record.levelno >= logging.WARNING
         if is_replayed and (attempt.run.route.executor.task.is_workflow or not is_warning):
@@ -60,15 +61,12 @@ def _capture(record: logging.LogRecord) -> None:
         return  # A record that lacks the standard attributes must not fail the job.
 
 
-def _encode(record: logging.LogRecord, step: str | None) -> bytes:
-    names = _names(record.levelname, record.name, step)
-    return (
-        f"[{round(record.created * 1000)},{names},{_text(_message(record), LINE_CHARS)}]".encode()
-    )
-
-
 @functools.lru_cache(maxsize=256)
-def _names(*names: object) -> str:
+def _source(level: int, level_name: str, logger: str, step: str | None) -> str | None:
+    """Return the JSON items that say where a line comes from, or `None` if it is not kept."""
+    if level < logging.INFO or is_own(logger):
+        return None
+    names = level_name, logger, step
     return ",".join("null" if each is None else _text(str(each), NAME_CHARS) for each in names)
 
 
