@@ -5,14 +5,13 @@ from __future__ import annotations
 import itertools
 import sys
 import threading
-import traceback
 import weakref
 from contextvars import ContextVar
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core.support.frames import LIBRARIES, module_of, top_frame, waiting_frames
+from alkstore_core.support.frames import LIBRARIES, module_of, running_frames, waiting_frames
 from alkstore_core.support.logs import is_own
 from alkstore_core.support.native_threads import is_patched
 
@@ -79,8 +78,7 @@ def watch_coroutine(coroutine: object) -> None:
 
 def thread_frames(thread: Any) -> list[FrameType]:
     """Return the frames of a job in a result of `current_thread`, innermost first."""
-    top = top_frame(thread) if isinstance(thread, int) else thread.gr_frame
-    frames = (frame for frame, _ in traceback.walk_stack(top)) if top else ()
+    frames = running_frames(thread)
     return [*itertools.takewhile(lambda frame: module_of(frame) not in _STARTERS, frames)]
 
 

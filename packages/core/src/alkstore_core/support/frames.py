@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import gc
 import sys
 import sysconfig
+import traceback
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.support.native_threads import native
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Generator
     from types import FrameType
 
 LIBRARIES: Final = tuple({sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib")})
@@ -31,24 +33,37 @@ def package_of(function: Callable[..., Any]) -> str:
     return str(getattr(functools.partial(function).func, "__module__", "")).partition(".")[0]
 
 
-def top_frame(thread: int) -> FrameType | None:
-    """Return the innermost frame of a thread."""
-    # On Python 3.11, a garbage collection during this call can deadlock the process (gh-106883).
+def running_frames(thread: Any) -> list[FrameType]:
+    """Return the frames of the thread with an id, or of a greenlet, innermost first."""
+    with _without_collections():
+        top = sys._current_frames().get(thread) if isinstance(thread, int) else thread.gr_frame  # noqa: SLF001 - documented.
+        return [frame for frame, _ in traceback.walk_stack(top)] if top else []
+
+
+def waiting_frames(coroutine: Any) -> list[FrameType]:
+    """Return the frames of a coroutine and of those that it awaits, innermost first."""
+    frames = []
+    with _without_collections():
+        # Other awaitables are the application's objects, whose attributes can run any code.
+        while type(coroutine) is CoroutineType and (frame := coroutine.cr_frame) is not None:
+            frames.append(frame)
+            # Python 3.11 can crash on `cr_await` of a running coroutine. Without a call between
+            # the two reads, no other thread can resume it there.
+            coroutine = None if coroutine.cr_running else coroutine.cr_await
+    return frames[::-1]
+
+
+@contextlib.contextmanager
+def _without_collections() -> Generator[None]:
+    """Keep Python 3.11 from collecting garbage while it creates another thread's frame objects.
+
+    That can deadlock the process; see CPython's issue 106883.
+    """
     with _gc_lock:
         if must_pause := sys.version_info < (3, 12) and gc.isenabled():
             gc.disable()
         try:
-            return sys._current_frames().get(thread)  # noqa: SLF001 - documented.
+            yield
         finally:
             if must_pause:
                 gc.enable()
-
-
-def waiting_frames(coroutine: Any) -> list[FrameType]:
-    """Return the frames of a suspended coroutine and of those that it awaits, innermost first."""
-    frames = []
-    # Other awaitables are the application's objects, whose attributes can run any code.
-    while type(coroutine) is CoroutineType and (frame := coroutine.cr_frame) is not None:
-        frames.append(frame)
-        coroutine = coroutine.cr_await
-    return frames[::-1]

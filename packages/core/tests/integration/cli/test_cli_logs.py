@@ -90,6 +90,7 @@ def test_follow_prints_each_line_once(do, alkstore, monkeypatch):
     done = alkstore("logs", ref, "--follow")
 
     assert done.exit_code == 0, done.output
+    assert "is dead; its last error: no" in done.stderr
     assert re.sub(r".* INFO shop: |, started .*", "", done.stdout).splitlines() == [
         *("-- run 1 (running): attempt 1", *"yabc", "-- 2 lines omitted", *"fg"),
         *("-- 2 runs omitted", "-- run 4 (running): attempt 2", *"hi"),

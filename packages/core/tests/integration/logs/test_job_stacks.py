@@ -6,6 +6,7 @@ import gc
 import os
 import sys
 import threading
+from types import SimpleNamespace
 
 import pytest
 from flow_rig import on_memory
@@ -16,7 +17,7 @@ from waiting import until
 from alkstore_core import App, current_job
 from alkstore_core.fleet import Fleet, Frame
 from alkstore_core.fleet._logs import current_line
-from alkstore_core.support.frames import top_frame
+from alkstore_core.support.frames import running_frames, waiting_frames
 from alkstore_core.worker._loop.reporting import reporter, watchdog
 
 pytestmark = pytest.mark.interpreter
@@ -64,9 +65,16 @@ async def reported(app, store, clock, hang):
 
 def test_no_collection_while_frames_are_listed(monkeypatch):
     """Python 3.11 can deadlock in a garbage collection there, so it is paused and then restored."""
-    before = gc.isenabled()
-    monkeypatch.setattr(sys, "_current_frames", lambda: {1: gc.isenabled()})
-    assert (top_frame(1), gc.isenabled()) == (before and sys.version_info >= (3, 12), before)
+    before, during = gc.isenabled(), []
+    monkeypatch.setattr(sys, "_current_frames", lambda: during.append(gc.isenabled()) or {})
+    assert running_frames(1) == []
+    assert (during, gc.isenabled()) == ([before and sys.version_info >= (3, 12)], before)
+
+
+def test_running_coroutine_is_not_followed(monkeypatch):
+    """A coroutine is running. Its `cr_await`, on which Python 3.11 can crash, is not read."""
+    monkeypatch.setattr("alkstore_core.support.frames.CoroutineType", SimpleNamespace)
+    assert waiting_frames(SimpleNamespace(cr_frame="frame", cr_running=True)) == ["frame"]
 
 
 async def test_stacks_add_no_commit_on_sqlite(sqlite_store, clock, hang):

@@ -65,6 +65,22 @@ class TestCapture(WithLogs):
         assert [int(line.message) for line in lines] == [*range(8), *range(76, 100)]
         assert [line.omitted_before for line in lines] == [0] * 8 + [68] + [0] * 23
 
+    async def test_short_line_stays_in_order(self, app, store):
+        """A short line would still fit into the log's first part. It stays behind the others."""
+        texts = [*["x" * 2000] * 5, "end"]
+        lines = await lines_of(app, store, lambda: [log.info(text) for text in texts])
+        assert [line.message for line in lines] == texts
+
+    async def test_forked_child_leaves_the_log_alone(self, app, store, monkeypatch):
+        """A line comes from another process id. It does not touch the log, or its lock."""
+
+        async def work():
+            with monkeypatch.context() as patch:
+                patch.setattr("os.getpid", lambda: 0)
+                log.info("child")
+
+        assert await lines_of(app, store, work) == []
+
     async def test_only_the_applications_info_and_above(self, app, store):
         """Debug lines and alkstore's own are left out. A line keeps its traceback."""
 

@@ -61,6 +61,19 @@ class TestReplays(WithLogs):
         assert await messages(store, quiet) == [lines, lines[:1], lines[:2]]
         assert await messages(store, loud) == [lines] * 3
 
+    async def test_long_opening_is_kept_whole(self, app, store):
+        """An `@app.task` logs much before its first checkpoint. No line goes without a gap."""
+
+        @app.task
+        async def flow():
+            for _ in range(6):
+                log.info("x" * 2000)
+            await current_job().sleep("rest", 1)
+
+        ref = await flow.enqueue()
+        await settle(app)
+        assert [len(run) for run in await messages(store, ref)] == [6, 6]
+
     async def test_branches_log_once(self, app, store):
         """Branches of two forks skip, end and start between waits. Each line is stored once."""
 

@@ -89,8 +89,11 @@ class TestRetention(WithLogs):
         await pass_time(store, clock, 3600)
         assert [await messages(store, ref) for ref in (dead, kept)] == [[], [["done"]]]
 
-    @on_memory
-    @pytest.mark.parametrize(("total", "lines", "latest"), [(53, 1, 49), (7, 15, 3)])
+    @pytest.mark.parametrize(
+        ("url", "total", "lines", "latest"),
+        [("mem", 53, 1, 49), ("postgres", 7, 15, 3)],
+        indirect=["url"],
+    )
     async def test_first_and_latest_runs_are_kept(self, app, store, total, lines, latest):
         """A job snoozes until its runs are too many or too large. Those in the middle go."""
         numbers = iter(range(1, total + 1))
@@ -209,7 +212,6 @@ class TestWrites(WithLogs):
         await pass_time(store, clock, DAY - 1)
         assert await messages(store, ref) == [["paid"]]
 
-    @on_memory
     async def test_order_of_jobs_is_unchanged(self, app, store):
         """A job snoozes for no time. It runs again before the next job, as without a log."""
         order = []

@@ -14,6 +14,7 @@ from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import about_chain, find_ref, job_id, queue_option
 from alkstore_core.cli._open_store import opened, run, selected
 from alkstore_core.cli._params import json_option, url_option
+from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.job_logs import LogPrinter
 from alkstore_core.cli._shutdown import run_until_stopped
 from alkstore_core.fleet import Fleet
@@ -65,6 +66,9 @@ async def _print(
             if not runs:
                 say(f"waiting for the log of job {job}; {_NEEDS}")
             await _follow(store, ref, printer)
+        if found := await Records(store).locate_job(ref):
+            error = f"; its last error: {shown(found.last_error)}" if found.last_error else ""
+            say(f"job {job} is {found.standing(await store.now())}{error}")
         if not printer.last_number:
             yet = " yet" if is_live and not follow else ""
             raise Refused(f"job {job} has no log{yet}; {_NEEDS}")
@@ -84,14 +88,14 @@ async def _find(store: Store, queue: str | None, job: int | str) -> str:
         raise Refused(f"there is no job {job}, and no log of it{why}")
     try:
         return await find_ref(store, queue, job)
-    except Refused:
+    except Refused as error:
         if queue is None:
             kept = await find_kept(Records(store), job, None)
         else:
             details = await fleet.job((await selected(store, queue, outbox=False)).name, job)
             kept = details.ref if details else None
         if kept is None:
-            raise
+            raise Refused(f"{error}; without keep_finished, give its ref.id") from None
         return kept
 
 

@@ -84,7 +84,8 @@ class LogWriter:
         except Exception:  # noqa: BLE001 - their writes then read for themselves.
             filled = set(prefixes.values())
         for run, prefix in prefixes.items():
-            run.has_logs = prefix in filled
+            # The log of a failed attempt may still be on its way.
+            run.has_logs = prefix in filled or run.job.attempts > 1
 
     async def follow(self, runs: Iterable[Run]) -> None:
         """Keep the stored logs of the long ones among `runs` up to date, until cancelled."""

@@ -14,7 +14,7 @@ import time
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import JobInterrupted
-from alkstore_core.support.frames import top_frame
+from alkstore_core.support.frames import running_frames
 from alkstore_core.support.native_threads import is_patched
 
 if TYPE_CHECKING:
@@ -116,10 +116,7 @@ class _RecordFactory:
 
 def _is_logging(thread: int) -> bool:
     """Return whether a thread is inside a function of the `logging` module."""
-    frame = top_frame(thread)
-    while frame is not None and frame.f_globals is not vars(logging):
-        frame = frame.f_back
-    return frame is not None
+    return any(frame.f_globals is vars(logging) for frame in running_frames(thread))
 
 
 def _deliver_pending() -> None:
