@@ -31,15 +31,15 @@ class LogBuffer:
 
     """
 
-    key = ""
+    key: str = ""
     """The key of its record, from the first try to write that."""
     stacks: Sequence[object] = ()
-    has_changed = False
+    has_changed: bool = False
     """Whether the record lacks some of its lines or stacks."""
 
     def __init__(self, ttl: int, now: Callable[[], float]) -> None:
         self.ttl = ttl
-        self.began = time.monotonic()
+        self.began: float = time.monotonic()
         self._now, self._started_at = now, now()
         self._lock, self._process = _Lock(), os.getpid()
         self._head: list[bytes] = []
