@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core.sql.drivers.compile import Compiler, Request
 from alkstore_core.sql.op import Result
@@ -12,13 +12,15 @@ if TYPE_CHECKING:
 
 # Keyed by dialect class rather than engine, so that short-lived engines do not pile up here.
 _compilers: dict[tuple[type[Dialect], str, str | None], Compiler] = {}
+_OWN: Final = {"alkstore_own": True}
+"""The execution options by which a worker tells our statements from the application's."""
 
 
 def execute_on(connection: Connection, request: Request) -> Result:
     """Execute one compiled statement through SQLAlchemy."""
     # Execute the SQL text. With a Core statement, SQLAlchemy would treat parameters named after
     # columns as values to insert or update.
-    cursor = connection.exec_driver_sql(request.sql, request.arguments)
+    cursor = connection.exec_driver_sql(request.sql, request.arguments, _OWN)
     rows = [tuple(row) for row in cursor.fetchall()] if request.gives_rows else []
     return Result(rows, cursor.rowcount)
 

@@ -104,6 +104,8 @@ async def mark(context: JobContext, tx: object, name: str, *, blocks: bool) -> b
     else:
         is_new = await context.once_orders.add(context, transaction, marker)
     _check_repeat(context, name, is_new=is_new)
+    if is_new and context.workflow is not None:
+        context.workflow.allow_writes()
     return is_new
 
 

@@ -14,6 +14,7 @@ import sys
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.tasks._running.context import note_statement
 from alkstore_core.worker._tasks.late_commits import LateCommit, note_error, note_session_commit
 from alkstore_core.worker._tasks.pending_writes import HAS_WRITTEN, PendingWrites, needs_commit
 
@@ -25,8 +26,11 @@ _WRITE: Final = re.compile(
     r"(\s|--[^\n]*\n|/\*.*?\*/)*+"
     r"((?P<verb>INSERT|UPDATE|DELETE|MERGE|REPLACE)\b"
     r"|WITH\b(?>'[^']*'|\"[^\"]*\"|--[^\n]*|/\*.*?\*/|.)*?"
-    r"[()]\s*(INSERT\s+INTO|UPDATE|DELETE\s+FROM)\s)",
+    r"[()]\s*(?P<inner>INSERT\s+INTO|UPDATE|DELETE\s+FROM)\s)",
     re.IGNORECASE | re.DOTALL,
+)
+_TABLE: Final = re.compile(
+    r"(\s*(OR\s+\w+|IGNORE|INTO|FROM|ONLY)\b)*\s*[\w.\"`\[\]]*", re.IGNORECASE
 )
 _PSYCOPG_IN_TRANSACTION: Final = 2
 
@@ -57,8 +61,7 @@ class Changes:
             self._holders += [each for each in sessions if not _is_open(each)]
 
     def __enter__(self) -> Changes:  # noqa: PYI034
-        if "sqlalchemy" in sys.modules:
-            _listen_to_statements()
+        watch_statements()
         self._token = _current.set(self)
         return self
 
@@ -91,6 +94,19 @@ class Changes:
             if _is_open(holder) and await _may_have_written(holder, blocks=blocks):
                 return True
         return False
+
+
+def write_in(statement: str) -> str | None:
+    """Return the verb and table of a write, such as `UPDATE orders`, without any of its values."""
+    if (write := _WRITE.match(statement)) and (table := _TABLE.match(statement, write.end())):
+        return " ".join(f"{write['verb'] or write['inner']} {table[0]}".split())
+    return None
+
+
+def watch_statements() -> None:
+    """From now on, report SQLAlchemy's statements to `Changes` and to `note_statement`."""
+    if "sqlalchemy" in sys.modules:
+        _listen_to_statements()
 
 
 def watch_sessions(jobs: ContextVar[Any]) -> None:
@@ -176,6 +192,8 @@ def _listen_to_statements() -> None:
 
     def executes(_cursor: object, statement: str, *others: Any) -> None:
         changes, context = _current.get(), others[-1]
+        if context is not None and "alkstore_own" not in context.execution_options:
+            note_statement(statement)
         if changes is None or context is None:
             return
         connection = context.root_connection

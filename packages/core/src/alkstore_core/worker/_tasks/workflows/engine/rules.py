@@ -118,6 +118,12 @@ class Rules(ABC):
     def check_enqueue(self) -> None:
         """End the run if the caller must not enqueue a job."""
 
+    def note_statement(self, statement: str) -> None:
+        """Note that the caller is about to execute SQL through SQLAlchemy or Django."""
+
+    def allow_writes(self) -> None:
+        """Note that `job.once` has returned true, so that a replay may skip the next writes."""
+
     def drop_reporter(self) -> Callable[[], None] | None:
         """Return what to call if a checkpoint is never awaited. It is kept only until then."""
         return None

@@ -9,5 +9,6 @@
 | It does not keep raising before it has reached them | `failed_replays.py` |
 | A signal has the type that its wait expects | `signals.py` |
 
-`replays.py` and `workflow.py` connect these to the engine.
+`replays.py` and `workflow.py` connect these to the engine. A database write outside a step only
+logs a warning; see `writes.py`.
 """

@@ -7,6 +7,7 @@ import functools
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core.worker._tasks.uncommitted import write_in
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.forks.joining import join
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork
@@ -18,6 +19,7 @@ from alkstore_core.worker._tasks.workflows.strict.guard import Guard
 from alkstore_core.worker._tasks.workflows.strict.items import open_fork
 from alkstore_core.worker._tasks.workflows.strict.replays import CheckedWorkflow
 from alkstore_core.worker._tasks.workflows.strict.saved_steps import SavedSteps
+from alkstore_core.worker._tasks.workflows.strict.writes import warn_of_writes, watch_writes
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -51,12 +53,18 @@ class StrictWorkflow(CheckedWorkflow):
         self._saved_steps: SavedSteps | None = None
         self._whole: dict[str, WholeBranches] = {}
         """By name, the forks with branches that were saved like steps under `App.task`."""
+        self._writes: set[str] = set()
+        self._may_write = False
 
     async def start(self, call: Callable[[], Any]) -> Callable[[], Any]:
         call = await super().start(call)
         if self.past.plain_steps and not (self.checked_waits or self.context.sets):
             self._saved_steps = SavedSteps(self)
-        return functools.partial(self.guard.call, call)
+        return functools.partial(self._call, call)
+
+    def _call(self, function: Callable[[], Any]) -> Any:
+        watch_writes()
+        return self.guard.call(function)
 
     @classmethod
     def on_task(cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any) -> T:
@@ -81,6 +89,18 @@ class StrictWorkflow(CheckedWorkflow):
     def check_enqueue(self) -> None:
         if self.guard.is_watching():
             self.guard.refuse("every replay would enqueue this again; use job.call or job.step")
+
+    def note_statement(self, statement: str) -> None:
+        if not self._may_write and self.guard.is_watching() and (write := write_in(statement)):
+            self._writes.add(write)
+
+    def allow_writes(self) -> None:
+        self._may_write = True  # In the replay, `once` is false and any other write is noticed.
+
+    def check_end(self, error: BaseException | None) -> None:
+        super().check_end(error)
+        # During the statement, a log handler that uses the database could disturb its transaction.
+        warn_of_writes(self.run, sorted(self._writes))
 
     def drop_reporter(self) -> Callable[[], None] | None:
         return self.guard.drop_reporter()

@@ -1,0 +1,67 @@
+"""Warn if a workflow's own code writes through SQLAlchemy or Django, which replays repeat."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import sys
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core.support.logs import job_event
+from alkstore_core.tasks._running.context import note_statement, running_job
+from alkstore_core.worker._tasks.uncommitted import watch_statements
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+
+    from alkstore_core.worker._loop.state import Run
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+_warned: Final[set[tuple[str | None, str]]] = set()
+"""The task and the write of each warning. `Host.warned` would last for only one `drain`."""
+
+
+def watch_writes() -> None:
+    """Pass statements to `note_statement`. Call this in the thread of the workflow's function."""
+    with contextlib.suppress(Exception):  # Another thread may still be importing a library.
+        watch_statements()
+        if "django.db" in sys.modules:
+            _watch_django()
+
+
+def warn_of_writes(run: Run, writes: Iterable[str]) -> None:
+    """Log each write of a task once in this process."""
+    executor, job = run.route.executor, run.job
+    for write in writes:
+        if (executor.task_name, write) not in _warned:
+            _warned.add((executor.task_name, write))
+            with contextlib.suppress(Exception):  # A broken log handler must not fail the job.
+                _log.warning(
+                    "%s: job %d: the workflow ran %s outside a step, so every replay repeats it; "
+                    "move it into job.transaction or job.step",
+                    *(executor.label, job.id, write),
+                    extra=job_event("workflow.write_outside_step", job, statement=write),
+                )
+
+
+def _watch_django() -> None:
+    from django.conf import settings  # noqa: PLC0415 - only if the application uses it.
+    from django.db import connections  # noqa: PLC0415
+    from django.db.backends.signals import connection_created  # noqa: PLC0415
+
+    if settings.configured:
+        connection_created.connect(_wrap)
+        for connection in connections.all(initialized_only=True):
+            _wrap(connection)
+
+
+def _wrap(connection: Any, **_: object) -> None:
+    job = running_job.get(None)
+    if job and job.workflow and _execute not in connection.execute_wrappers:
+        connection.execute_wrappers.insert(0, _execute)  # An open `execute_wrapper` pops the last.
+
+
+def _execute(execute: Callable[..., Any], sql: Any, params: Any, many: bool, context: Any) -> Any:
+    note_statement(sql)
+    return execute(sql, params, many, context)
