@@ -85,9 +85,9 @@ def doubtful_classes(kind: Any) -> dict[type, dict[str, tuple[str, bool, Any]]]:
     """
     classes: dict[type, dict[str, tuple[str, bool, Any]]] = {}
     is_doubtful = False
-    for schema, owner in _schemas(getattr(kind, "__pydantic_core_schema__", None)):
+    for schema, owner in schemas_in(getattr(kind, "__pydantic_core_schema__", None)):
         if "serialization" in schema:  # A custom serializer can drop the fields of any model in it.
-            is_doubtful |= any(each["type"] in _MODELS for each, _ in _schemas(schema))
+            is_doubtful |= any(each["type"] in _MODELS for each, _ in schemas_in(schema))
         fields = schema["fields"] if schema["type"] == "model-fields" else {}
         if schema["type"] == "dataclass-field":
             fields = {schema["name"]: schema}
@@ -102,7 +102,7 @@ def doubtful_classes(kind: Any) -> dict[type, dict[str, tuple[str, bool, Any]]]:
     return classes if is_doubtful else {}
 
 
-def _schemas(part: Any, owner: Any = None) -> Iterator[tuple[dict[str, Any], Any]]:
+def schemas_in(part: Any, owner: Any = None) -> Iterator[tuple[dict[str, Any], Any]]:
     """Yield each schema in a core schema of pydantic, with the schema of its class."""
     if type(part) is dict and type(part.get("type")) is str:
         owner = part if "cls" in part else owner
@@ -110,4 +110,4 @@ def _schemas(part: Any, owner: Any = None) -> Iterator[tuple[dict[str, Any], Any
         part = [each for key, each in part.items() if key not in {"default", "metadata"}]
     if type(part) in {dict, list, tuple}:
         for each in part.values() if type(part) is dict else part:
-            yield from _schemas(each, owner)
+            yield from schemas_in(each, owner)

@@ -14,6 +14,7 @@ from types import FunctionType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final, ParamSpecArgs, ParamSpecKwargs, TypeVar
 
 from alkstore_core._codec.fields import SCALARS, has_fields
+from alkstore_core._codec.ignored import may_ignore, warn_of_ignored
 from alkstore_core._codec.mismatch import explain
 from alkstore_core._codec.quoted_classes import has_quoted_class, ignores_quoted
 from alkstore_core._codec.structuring import structure_value
@@ -69,6 +70,7 @@ class ValueCodec:
         self._problem: str | None = None
         self._sets: tuple[Any, bool] = Any, False
         self._quoted: tuple[Any, bool] = Any, False
+        self._ignores: tuple[Any, bool] = Any, False
         self._has_taken_json = False
 
     @property
@@ -156,9 +158,22 @@ class ValueCodec:
         except CodecError as error:
             raise CodecError(explain(data, kind, name, error, stored=True)) from None
 
-    def decode_checkpoint(self, data: Any, description: Any = None) -> Any:
-        """Like `decode`, but give sets the same order in every run of a workflow."""
-        value = self.decode(data, "value", description)
+    def read(self, data: Any, name: str = "value", description: Any = None, place: str = "") -> Any:
+        """Like `decode`, but warn of ignored fields, once for `place` or else for the owner."""
+        value = self.decode(data, name, description)
+        if value is not data and type(data) not in SCALARS:
+            try:
+                if self._ignores[0] is not self._type:
+                    self._ignores = self._type, may_ignore(self._type)
+                if self._ignores[1]:
+                    warn_of_ignored(data, value, place or self._owner)
+            except Exception:  # noqa: BLE001, S110 - a warning must never fail a job.
+                pass
+        return value
+
+    def decode_checkpoint(self, data: Any, description: Any = None, place: str = "") -> Any:
+        """Like `read`, but give sets the same order in every run of a workflow."""
+        value = self.read(data, "value", description, place)
         return with_stable_sets(value) if self.has_sets else value
 
     def inside(self, container: Callable[[Any], Any]) -> ValueCodec:

@@ -207,7 +207,7 @@ class Signature:
             return value
         if codec.has_sets:
             self._with_sets.add(key)
-        return self._apply(codec.decode, key, value)
+        return self._apply(codec.read, key, value)
 
     def _apply(self, convert: Callable[[Any, str], Any], key: str, value: object) -> Any:
         try:

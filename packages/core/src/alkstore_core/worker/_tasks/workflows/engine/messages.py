@@ -73,12 +73,17 @@ async def _receive(
         point.raise_failure(timeout, "value", "until")
     point.workflow.conversation.received_at.append(saved["to"])
     try:
-        return restore_unset(codec_of(kind).decode_checkpoint(saved["value"]), saved.get("unset"))
+        value = codec_of(kind).decode_checkpoint(saved["value"], place=_place(point))
+        return restore_unset(value, saved.get("unset"))
     except CodecError as error:
         point.mismatch(
             f"{error}; the workflow has already received this message, so correct the type, or "
             "roll back the deploy that has changed it"
         )
+
+
+def _place(point: Checkpoint) -> str:
+    return f"a message to task {point.workflow.task.name!r}"  # Each job may have its own topics.
 
 
 async def _save_outcome(
@@ -219,7 +224,7 @@ def _with_defaults(point: Checkpoint, sent: dict[str, Any], kind: Any) -> tuple[
     Otherwise a default factory, such as one for an id, would run again in every replay.
     """
     codec = codec_of(kind)
-    value = restore_unset(codec.decode(sent["value"]), sent.get("unset"))
+    value = restore_unset(codec.read(sent["value"], place=_place(point)), sent.get("unset"))
     try:
         return codec.to_json(value), unset_fields(value)
     except CodecError as error:

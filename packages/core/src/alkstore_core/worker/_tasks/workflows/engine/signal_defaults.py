@@ -29,33 +29,35 @@ def with_defaults(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) ->
         CodecError: The value that was sent does not fit the type.
 
     """
-    value, saved = _decoded(codec, sent), point.get("completed")
+    value, saved = _decoded(point, codec, sent), point.get("completed")
     # A corrected signal has replaced the one that the record may be for.
     if saved is None or saved["of"] != point.token:
         saved = _save(point, codec, sent)
     if saved is None:
         return value
     with contextlib.suppress(CodecError):  # A deploy may have changed the type.
-        if difference(completed := _decoded(codec, saved), value) is None:
+        if difference(completed := _decoded(point, codec, saved), value) is None:
             return value
         # Leave constant defaults to the class, because JSON can change their types.
         with contextlib.suppress(CodecError):
             data = _merged(sent["value"], saved["value"], codec.to_json(value))
-            if difference(completed, least := _decoded(codec, saved | {"value": data})) is None:
+            least = _decoded(point, codec, saved | {"value": data})
+            if difference(completed, least) is None:
                 return least
         return completed
     return value
 
 
-def _decoded(codec: ValueCodec, saved: dict[str, Any]) -> Any:
-    return restore_unset(codec.decode_checkpoint(saved["value"]), saved.get("unset"))
+def _decoded(point: Checkpoint, codec: ValueCodec, saved: dict[str, Any]) -> Any:
+    place = f"a signal to task {point.workflow.task.name!r}"
+    return restore_unset(codec.decode_checkpoint(saved["value"], place=place), saved.get("unset"))
 
 
 def _save(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) -> dict[str, Any] | None:
     """Queue the record of a value that lacks some fields, and return its content."""
     if not codec.is_annotated or not isinstance(sent["value"], dict | list):
         return None
-    value = _decoded(codec, sent)  # Encoding can use up an iterator, so this is a copy.
+    value = _decoded(point, codec, sent)  # Encoding can use up an iterator, so this is a copy.
     try:
         data = _completed(codec, sent["value"], codec.to_json(value))
     except CodecError as error:

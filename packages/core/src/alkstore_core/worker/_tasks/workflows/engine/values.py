@@ -244,11 +244,15 @@ def _build(data: Any, types: Any, task: Definition) -> Any:
         case ["dict", pairs]:
             return dict(_build(data.items() if isinstance(data, dict) else data, pairs, task))
         case ["generic", spelling]:
-            return codec_of(_spelled(spelling)).decode_checkpoint(data)
+            return codec_of(_spelled(spelling)).decode_checkpoint(data, place=_place(task))
         case [kind, *items]:
             built = (_build(*pair, task) for pair in zip(data, items, strict=True))
             return stable_if_set(_COLLECTIONS[kind](built))
-    return codec_of(_class_named(types)).decode_checkpoint(data)
+    return codec_of(_class_named(types)).decode_checkpoint(data, place=_place(task))
+
+
+def _place(task: Definition) -> str:
+    return f"a saved value of task {task.name!r}"
 
 
 def _class_named(name: str) -> type:

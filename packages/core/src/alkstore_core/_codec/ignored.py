@@ -1,0 +1,186 @@
+"""Warn of the stored fields that decoding has ignored, as after a deploy that renames one.
+
+The JSON is compared with the finished value, whose classes show which member of each union was
+chosen. Nothing is decoded again, so no validator or default factory runs a second time.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import logging
+from collections.abc import Mapping
+from typing import Any, Final, TypeAlias, get_args, get_type_hints
+
+from alkstore_core._codec.fields import (
+    fields_of,
+    has_fields,
+    is_array,
+    is_model,
+    is_pydantic_dataclass,
+    unwrap,
+)
+from alkstore_core._codec.unread import schemas_in
+
+Keys: TypeAlias = dict[str, str | None]
+"""The keys that a class reads or writes, each with the attribute that holds its value, if known."""
+Scope: TypeAlias = dict[Any, Keys | None]
+"""The keys of some classes. `None` means that the application's code may use any key."""
+
+_NESTED: Final = frozenset({dict, list})
+_RAW_VALIDATORS: Final = ("function-before", "function-wrap", "function-plain")
+_MAX_WARNINGS: Final = 1024
+_MAX_NAMES: Final = 5
+
+_log = logging.getLogger("alkstore_core.payload")
+_warned: Final[set[tuple[str, str]]] = set()
+
+
+def may_ignore(annotation: Any) -> bool:
+    """Return whether an annotation may contain a class with fields, unlike `dict[str, int]`."""
+    kind = getattr(annotation, "__origin__", annotation)
+    if kind is not annotation and may_ignore(kind):
+        return True
+    if isinstance(annotation, type):  # A `TypedDict` or a named tuple can contain such a class.
+        return has_fields(kind) or any(base in (dict, tuple) for base in kind.__mro__[1:])
+    return unwrap(kind) is not kind or any(map(may_ignore, get_args(annotation)))
+
+
+def warn_of_ignored(tree: Any, value: Any, place: str, scope: Scope | None = None) -> None:
+    """Log the fields of a JSON object or array that `value`, its decoded form, has left out."""
+    kind = value.__class__
+    if fields_of(kind) is not None:
+        # A pydantic class also decides how the plain dataclasses inside it are read.
+        scope = scope or _pydantic_scope(kind)
+        keys = scope.get(kind) if scope else _plain_keys(kind)
+    elif scope and type(tree) is dict and kind is dict and tree.keys() != value.keys():
+        kind, keys = _typed_dict(tree, value, scope)
+    else:
+        keys = None
+
+    if keys is not None and type(tree) is dict:
+        if not tree.keys() <= keys.keys():
+            kept = getattr(value, "model_extra", None) or _state(value)  # With `extra="allow"`.
+            _warn(place, kind, tree.keys() - keys.keys() - kept.keys())
+        for key, part in tree.items():
+            if type(part) in _NESTED and (name := keys.get(key)):
+                # Prefer the state, because reading a deprecated field of a model emits a warning.
+                state = _state(value)
+                item = state[name] if name in state else getattr(value, name, None)
+                warn_of_ignored(part, item, place, scope)
+    elif tree is not value:
+        for part, item in _items(tree, value):
+            if type(part) in _NESTED:
+                warn_of_ignored(part, item, place, scope)
+
+
+def _state(value: Any) -> dict[str, Any]:
+    return value if type(value) is dict else getattr(value, "__dict__", {})
+
+
+def _items(tree: Any, value: Any) -> Any:
+    """Pair the stored items of a collection or a `RootModel` with the decoded ones."""
+    if getattr(type(value), "__pydantic_root_model__", False):
+        return [(tree, value.root)]
+    if type(tree) is dict:
+        if not isinstance(value, Mapping):
+            return ()
+        if tree.keys() == value.keys():
+            return zip(tree.values(), map(value.get, tree), strict=True)
+        tree, value = tree.values(), list(value.values())
+    if _NESTED.isdisjoint(map(type, tree)):
+        return ()
+    if isinstance(value, set | frozenset) and len({*map(type, value)}) == 1:
+        # A set has lost the order, so any item must stand for all, without its nested values.
+        return [
+            ({key: 0 for part in tree if type(part) is dict for key in part}, next(iter(value)))
+        ]
+    return zip(tree, value, strict=True) if is_array(value) and len(tree) == len(value) else ()
+
+
+def _typed_dict(tree: Any, value: Any, scope: Scope) -> tuple[Any, Keys | None]:
+    """Find the `TypedDict` that best fits a value. Unlike cattrs, pydantic drops its other keys."""
+    fitting = [
+        (kind, keys)
+        for kind, keys in scope.items()
+        if hasattr(kind, "__required_keys__") and _fits(kind, value.keys())
+    ]
+    return min(fitting, key=lambda each: len(tree.keys() - (each[1] or tree)), default=(dict, None))
+
+
+def _fits(kind: Any, names: Any) -> bool:
+    return bool(kind.__required_keys__ <= names <= kind.__required_keys__ | kind.__optional_keys__)
+
+
+def _warn(place: str, kind: type, names: set[str]) -> None:
+    # Field names come from payloads, so keep them out of `_warned`, and escape and shorten them.
+    if names and (seen := (place, kind.__name__)) not in _warned and len(_warned) < _MAX_WARNINGS:
+        _warned.add(seen)
+        shown = ", ".join(repr(name[:80]) for name in sorted(names)[:_MAX_NAMES])
+        _log.warning(
+            "%s: %s has no field for the stored %s, which is ignored; if a field was renamed, keep "
+            "its old name as a field or a pydantic alias until older jobs have finished, and "
+            "otherwise declare the field or stop sending it",
+            *(*seen, shown + (" and more" if len(names) > _MAX_NAMES else "")),
+            extra={"event_name": "alkstore.payload.ignored_field"},
+        )
+
+
+@functools.lru_cache(maxsize=1024)
+def _plain_keys(kind: Any) -> Keys:
+    keys: Keys = {f.name: None if f.converter else f.name for f in fields_of(kind) or ()}
+    with contextlib.suppress(NameError):  # cattrs obeys `Annotated[int, override(rename="key")]`.
+        for name, hint in get_type_hints(kind, include_extras=True).items():
+            for each in getattr(hint, "__metadata__", ()):
+                if hasattr(each, "struct_hook"):
+                    keys[each.rename or name] = None if each.struct_hook else name
+    return keys
+
+
+@functools.lru_cache(maxsize=1024)
+def _pydantic_scope(kind: Any) -> Scope:
+    """Return the keys of a pydantic class and of each class inside it, or nothing for others."""
+    is_pydantic = is_model(kind) or is_pydantic_dataclass(kind)
+    schemas = list(schemas_in(kind.__pydantic_core_schema__)) if is_pydantic else []
+    scope: Scope = {}
+    for schema, owner in schemas:
+        if owner and schema["type"] in {"model-fields", "dataclass-args", "typed-dict"}:
+            scope[owner["cls"]] = (scope.get(owner["cls"]) or {}) | _pydantic_keys(schema)
+    definitions = {schema["ref"]: schema for schema, _ in schemas if "ref" in schema}
+    custom = [each for each in schemas if _has_own_format(each[0])]
+    while custom:
+        for schema, owner in schemas_in(*custom.pop()):
+            if owner and "fields" in schema:
+                scope[owner["cls"]] = None
+            elif schema.get("schema_ref") in definitions:
+                custom.append((definitions.pop(schema["schema_ref"]), None))
+    return scope
+
+
+def _pydantic_keys(schema: dict[str, Any]) -> Keys:
+    fields = schema["fields"]
+    fields = fields if type(fields) is dict else {field["name"]: field for field in fields}
+    keys: Keys = {name: name for name in fields}
+    for field in (*fields.values(), *schema.get("computed_fields", ())):
+        outputs = map(field.get, ("serialization_alias", "property_name", "alias"))
+        keys |= dict.fromkeys(filter(None, outputs))
+    for name, field in fields.items():
+        alias = field.get("validation_alias") or name  # A key, a path or a list of paths.
+        paths = [[alias]] if type(alias) is str else alias if type(alias[0]) is list else [alias]
+        keys |= {key: None if rest else name for key, *rest in paths}
+    return keys
+
+
+def _has_own_format(schema: dict[str, Any]) -> bool:
+    """Return whether the application's code reads or writes the raw JSON of a core schema."""
+    functions = (
+        schema["type"] in _RAW_VALIDATORS and schema["function"],
+        schema.get("custom_init") and schema["cls"].__init__,
+        schema.get("serialization", {}).get("function"),
+    )
+    for each in filter(None, functions):
+        function = each["function"] if type(each) is dict else each
+        module = getattr(getattr(function, "func", function), "__module__", None)
+        if not str(module).startswith(("pydantic.", "sqlmodel.")):  # As for a `Sequence`.
+            return True
+    return False
