@@ -12,6 +12,7 @@ from celery.exceptions import ImproperlyConfigured
 
 from alkstore_celery._backlog import flush_all
 from alkstore_celery._database import SCHEME, Database
+from alkstore_celery._ignored_limits import IgnoredLimitsStep
 from alkstore_celery._outages import note_consumer, watch_shutdown
 from alkstore_core import AlkstoreError, open_store
 from alkstore_core.extensions import shown_url
@@ -48,6 +49,8 @@ def prepare_worker(sender: Any, **_: object) -> None:
     if any(each.is_private for each in databases):
         sender.app.steps["worker"].add(_RejectPrivateDatabase)
     if not issubclass(get_implementation(sender.pool_cls), TaskPool):
+        if any(each.is_sqlite for each in databases):
+            sender.app.steps["consumer"].add(IgnoredLimitsStep)
         return
     for database in databases:
         if database.is_sqlite:
