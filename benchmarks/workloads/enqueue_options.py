@@ -1,4 +1,4 @@
-"""What a unique key, a lock, a group or a limit adds to one enqueue on hosted Postgres."""
+"""What a key, a lock, a group or a limit adds to one enqueue on hosted Postgres."""
 
 import time
 from collections.abc import AsyncIterator, Callable
@@ -35,6 +35,8 @@ async def _costs(
                 kinds: dict[str, tuple[Any, dict[str, Any]]] = {
                     "new unique key": (plain, {"unique_key": number}),
                     "reused unique key": (plain, {"unique_key": "reused"}),
+                    "new idempotency key": (plain, {"idempotency_key": number}),
+                    "repeated idempotency key": (plain, {"idempotency_key": "used"}),
                     "plain": (plain, {}),
                     "duplicate until started": (
                         plain,

@@ -77,6 +77,7 @@ def _no_previews(make, engine, driver):
 _MUTANTS = {
     "cancel": _joined(delete_unclaimed=lambda real, old, *job: real.delete_job(*job)),
     "groups": _joined(put_records=lambda real, old, writes: real.put_records(writes[:1])),
+    "idempotency": _joined(add_records=_adds_what_it_cannot_see),
     "interface": Saboteur(code(_JOINED_SESSION, _no_previews), base="sqlite"),
     "key_batch": _joined(locate_latest_many=_old_jobs),
     "key_freed": _joined(get_records=_old_records, locate_latest_many=_old_jobs),

@@ -286,6 +286,7 @@ _PATCHES = {
     ),
     "spi.shortcuts.in_line": result("try_insert_in_line", lambda _: True),
     "spi.replace_jobs": result("replace_jobs", lambda _: set()),
+    "spi.shortcuts.once": result("try_insert_once", lambda _: "0" * 32),
     "spi.shortcuts.replace": result("try_replace_unique", lambda _: "0" * 32),
     "spi.shortcuts.unique": result("try_insert_unique", lambda _: "0" * 32),
     "spi.swap_records": primitive("swap_records", _creates_when_swapping),

@@ -37,7 +37,9 @@ async def chat(lines: list[Line], history: str = "[]") -> None:
     job = current_job()
     job.publish("view", View(lines=lines))
     try:
-        text = await job.receive("messages", str, timeout="1d", close=True)
+        request_id, text = await job.receive(
+            "messages", tuple[str | None, str], timeout="1d", close=True
+        )
     except TimeoutError:
         return
     lines, stream = [*lines, Line(speaker="customer", text=text)], f"answer-{job.id}"
@@ -47,6 +49,8 @@ async def chat(lines: list[Line], history: str = "[]") -> None:
         reply = Answer(history=history, text="Sorry, something went wrong. Please try again.")
     lines = [*lines, Line(speaker="agent", text=reply.text)]
     job.publish("view", View(lines=lines))
+    if request_id is not None:
+        job.publish(request_id, reply.text)
     await job.step("trim", delete_events, stream)
     job.continue_with(chat.bind(lines, reply.history))
 

@@ -26,18 +26,27 @@ async def lifespan(_: FastAPI) -> AsyncIterator[None]:
 
 app = FastAPI(lifespan=lifespan)
 
+Text = Annotated[str, Body(embed=True, min_length=1, max_length=500)]
+IdempotencyKey = Annotated[str | None, Header(min_length=1)]
+
 
 @app.post("/chats/{key}/messages", status_code=202)
-async def send(
-    key: UUID, text: Annotated[str, Body(embed=True, min_length=1, max_length=500)]
-) -> None:
+async def send(key: UUID, text: Text, idempotency_key: IdempotencyKey = None) -> None:
     """Send a message to a chat, and start the chat if necessary."""
-    # A job refuses the message if it has just ended. The next round then gets its successor.
-    for _ in range(5):
-        ref = await chat.using(unique_key=str(key)).enqueue([])
-        if await ref.send("messages", text):
-            return
-    raise HTTPException(503, "The chat is closing. Please send your message again.")
+    call = chat.using(unique_key=key, idempotency_key=idempotency_key).bind([])
+    await call.send("messages", (None, text))
+
+
+@app.post("/chats/{key}/questions")
+async def ask(key: UUID, text: Text, idempotency_key: IdempotencyKey = None) -> str:
+    """Send a message and return the whole answer, for a client that shows no page."""
+    call = chat.using(unique_key=key, idempotency_key=idempotency_key).bind([])
+    try:
+        return await call.ask("messages", text, str, timeout=30)
+    except (TimeoutError, ResultUnavailable):
+        raise HTTPException(
+            503, "There is no answer yet. Retry with the same Idempotency-Key."
+        ) from None
 
 
 @app.get("/chats/{key}")

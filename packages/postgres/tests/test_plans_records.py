@@ -107,6 +107,7 @@ STATEMENTS = {
     **SETTLING,
     **{name: vars(key_records)[name] for name in ("ADD_ONE", "LOCK", "PEEK", "DISCARD")},
     **{f"{n}_FINISHED": vars(finished)[n] for n in ("GET", "SCAN", "FORGET", "PRUNE")},
+    "ONCE": shortcuts.ONCE,
     "UNIQUE": shortcuts.UNIQUE,
     "UNIQUE_LOCKING": shortcuts.UNIQUE_LOCKING,
     "UNIQUE_REPLACING": shortcuts.UNIQUE_REPLACING,

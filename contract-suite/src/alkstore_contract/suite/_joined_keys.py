@@ -1,4 +1,4 @@
-"""Test unique keys and `once` in the application's transaction, also under an old snapshot."""
+"""Test keys and `once` in the application's transaction, also under an old snapshot."""
 
 from __future__ import annotations
 
@@ -74,6 +74,31 @@ async def key_batch(case: Case, age: str) -> None:
     await on.commit(enqueue)
     await on.work()
     expect_equal(sorted(on.ran), [-2, 1, 3], "jobs that ran")
+
+
+@operation("joins.operations.idempotency", since="0.8")
+async def idempotency(case: Case, age: str) -> None:
+    """A joined call returns the first job with its idempotency key, until that key expires."""
+    if not (on := await application(case, age)):
+        return
+    for group in (None, "without a shortcut"):
+        on.ran.clear()
+        options: CallOptions = {
+            "idempotency_key": f"{group}",
+            "idempotency_ttl": 9999,
+            "group": group,
+        }
+        await on.take_snapshot()
+        first = await on.note.using(**options).enqueue(1)
+        await on.work()
+        await case.advance(5000)
+        found = await on.commit(partial(_enqueue, on, options, 2))
+        expect_equal(found, first.id, f"the job of a repeated call, with {options}")
+        await on.take_snapshot()
+        await case.advance(5000)
+        await on.commit(partial(_enqueue, on, options, 3))
+        await on.work()
+        expect_equal(on.ran, [1, 3], f"jobs that ran, with {options}")
 
 
 @operation("joins.operations.replace")

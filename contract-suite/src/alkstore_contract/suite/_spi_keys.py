@@ -286,6 +286,26 @@ async def insert_unique(case: Case, mode: str) -> None:
         expect_equal(stored, [job[:2]] if answer == own else [], f"job, holder {state}")
 
 
+@prop("spi.shortcuts.once", decided="Records", since="0.8", cases=EXTREME)
+async def insert_once(case: Case, mode: str) -> None:
+    """`try_insert_once` stores a job with its unused key, names the first call, or declines."""
+    on = await direct(case, mode)
+    await on.session.put_records([_write("expired", ref(0), 1), _write("used", ref(1), 9)])
+    await case.advance(1)
+    firsts = {"expired": ref(10), "used": ref(1), "absent": ref(12)}
+    for number, (key, first) in enumerate(firsts.items(), 10):
+        own, now = ref(number), case.clock.now()
+        job = FollowUp(on.name, on.payload, evolve(on.spec, headers=with_ref(number)))
+        wanted = await on.session.get_records([key])
+        answer = await on.session.try_insert_once(job, RecordWrite(key, "1", own, 2**34))
+        expect(answer in {first, None}, f"the key is {key}, but the answer is {answer!r}")
+        if answer == own:
+            wanted = [StoredRecord(key, "1", own, now + 2**34, None, now)]
+        expect_equal(await on.session.get_records([key]), wanted, f"record, key {key}")
+        stored = [(each.queue, each.payload) for each in await on.session.find_jobs([own])]
+        expect_equal(stored, [job[:2]] if answer == own else [], f"job, key {key}")
+
+
 @prop("spi.replace_jobs", decided="Queues/Job control", since="0.5", cases=EXTREME)
 async def replace_jobs(case: Case, mode: str) -> None:
     """`replace_jobs`, if supported, overwrites only unattempted jobs that are as they were read."""

@@ -155,13 +155,15 @@ def test_refund_is_paid_once_despite_kills(shop, browser):
 def test_declined_refund_is_not_paid(shop):
     """Three messages arrive before any worker runs, and the staff decline the refund that one of
     them asks for. A second decision is rejected, nothing is paid, and all are answered in order.
+    Each request is sent twice, including a last one that waits for its answer.
     """
     chat, messages = f"{shop.url}/chats/{uuid.uuid4()}", ["Hello", "Refund order 18", "Bye"]
     with httpx.Client(timeout=TIMEOUT_S, trust_env=False) as client:
         assert 204 == client.get(f"{chat}/answer").status_code
         assert 422 == client.post(f"{chat}/messages", json={"text": ""}).status_code
-        for text in messages:
-            assert 202 == client.post(f"{chat}/messages", json={"text": text}).status_code
+        for text in messages * 2:
+            request = {"json": {"text": text}, "headers": {"Idempotency-Key": text}}
+            assert 202 == client.post(f"{chat}/messages", **request).status_code
         with shop.worker():
             approval = until(lambda: client.get(chat).json().get("approval"))
             address = f"{chat}/approvals/{approval['id']}"
@@ -169,6 +171,10 @@ def test_declined_refund_is_not_paid(shop):
             assert 409 == client.post(address, json={"approved": True}).status_code
             until(lambda: len(client.get(chat).json().get("lines", [])) == 6)
             lines = [line["text"] for line in client.get(chat).json()["lines"]]
+            request = {"json": {"text": "Hello"}, "headers": {"Idempotency-Key": "question"}}
+            answers = [client.post(f"{chat}/questions", **request).json() for _ in range(2)]
+            (last,) = client.get(chat).json()["lines"][7:]
+    assert [last["text"]] * 2 == answers
     assert messages == lines[::2]
     assert "not approved" in lines[3]
     assert [] == shop.refunds(18)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import records
 from alkstore_core.sql.session import SqlSession
+from alkstore_core.support.stored_names import IDEMPOTENCY_PREFIX
 from alkstore_postgres._ops import hot_records, key_records, latest_jobs
 from alkstore_postgres._ops.prefixes import SCAN_PREFIXES
 
@@ -62,9 +63,11 @@ class PostgresRecordSession(SqlSession):
         return {write.key} if await self.swap_record(write, version) else set()
 
     async def add_records(self, writes: Sequence[RecordWrite]) -> int:
-        # Records with an owner (unique keys and `once` markers) are added in the application's
-        # transaction, so they use a statement that avoids serialization conflicts.
-        if len(writes) == 1 and writes[0].owner is not None:
+        # Records with an owner (unique keys and `once` markers) and idempotency keys are added in
+        # the application's transaction, so their statement avoids serialization conflicts.
+        if len(writes) == 1 and (
+            writes[0].owner is not None or writes[0].key.startswith(IDEMPOTENCY_PREFIX)
+        ):
             return await self._on_records(Mode.WRITE, key_records.add_record, writes[0])
         return await super().add_records(writes)
 

@@ -237,7 +237,17 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
     async def try_insert_unique(
         self, job: FollowUp, key: RecordWrite, *, lock: bool = False, wake: Sequence[Topic] = ()
     ) -> str | None:
-        arguments = (self._wake(wake), job, key, lock)
+        return await self._add_record_and_job(job, key, wake, lock=lock, once=False)
+
+    async def try_insert_once(
+        self, job: FollowUp, key: RecordWrite, *, wake: Sequence[Topic] = ()
+    ) -> str | None:
+        return await self._add_record_and_job(job, key, wake, lock=False, once=True)
+
+    async def _add_record_and_job(
+        self, job: FollowUp, key: RecordWrite, wake: Sequence[Topic], *, lock: bool, once: bool
+    ) -> str | None:
+        arguments = (self._wake(wake), job, key, lock, None, self._in_transaction, once)
         holder = await self._on_records(Mode.WRITE, shortcuts.add_record_and_job, *arguments)
         if holder == key.version:
             for topic in wake:

@@ -7,8 +7,11 @@ from typing import TYPE_CHECKING
 from alkstore_core._job_records.ids import inbox_of, ref_of
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.stored_names import CANCEL_PREFIX
+from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 
@@ -21,3 +24,10 @@ def request_keys(job: Job) -> list[str]:
 async def has_requests(session: Session, job: Job) -> bool:
     """Return whether a job or its chain has been asked to stop."""
     return bool(ref_of(job) and await optional(session).get_records(request_keys(job)))
+
+
+async def being_stopped(session: Session, jobs: Iterable[Job]) -> set[str]:
+    """Return the refs of those jobs that are claimed, and have been asked to stop."""
+    claimed = (job for job in jobs if job.state is JobState.PROCESSING)
+    refs = {key: ref_of(job) for job in claimed for key in request_keys(job)}
+    return {refs[each.key] for each in await session.get_records(sorted(refs))} if refs else set()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from alkstore_core._state import keys
@@ -27,7 +28,13 @@ class KeyCheck(NamedTuple):
     """For each job whose unique key another job holds, the ref of that other job."""
 
 
-async def take_keys(session: Session, wanted: Sequence[tuple[str, str, bool]]) -> dict[str, str]:
+async def take_keys(
+    session: Session,
+    wanted: Sequence[tuple[str, str, bool]],
+    *,
+    dead_jobs_hold: bool = False,
+    found: dict[str, Job] | None = None,
+) -> dict[str, str]:
     """Give each free unique key to the first job that wants it. Return each key's holder.
 
     A key's record names a job, and the key counts as held only while that job is pending or
@@ -40,8 +47,11 @@ async def take_keys(session: Session, wanted: Sequence[tuple[str, str, bool]]) -
         wanted: Each key, the ref of a job, and whether to lock the record even if another job holds
             the key. That job then cannot start until the caller commits, so it sees the caller's
             changes.
+        dead_jobs_hold: Leave a key to a dead or expired job as well.
+        found: Receives the jobs that the keys' records have named, by ref.
 
     """
+    read_holders = partial(_read_holders, session, dead_jobs_hold, {} if found is None else found)
     holders = {key: ref for key, ref, _ in reversed(wanted)}
     writes = {key: held_by(key, ref) for key, ref in holders.items()}
     if unlocked := writes.keys() - {key for key, _, lock in wanted if lock}:
@@ -51,21 +61,21 @@ async def take_keys(session: Session, wanted: Sequence[tuple[str, str, bool]]) -
             await session.add_or_lock_records(())
         elif await session.add_records([*writes.values()]):
             return holders
-        live, gone = await _read_holders(session, unlocked)
+        live, gone = await read_holders(unlocked)
         while gone and await _has_new_holder(session, gone):
-            live, gone = await _read_holders(session, unlocked)
+            live, gone = await read_holders(unlocked)
         holders |= live
         writes = {key: write for key, write in writes.items() if key not in live}
         if gone and len(holders) == 1:
             key, previous = gone.popitem()
             if await session.swap_record(writes[key], previous):
                 return holders
-    if writes and (found := writes.keys() - await session.add_or_lock_records([*writes.values()])):
+    if writes and (taken := writes.keys() - await session.add_or_lock_records([*writes.values()])):
         # Read under the lock: until then, a dead holder can be redriven and start. Now it cannot,
         # because `confirm_keys` finds the key busy.
-        live, _ = await _read_holders(session, found)
+        live, _ = await read_holders(taken)
         holders |= live
-        if free := found - live.keys():
+        if free := taken - live.keys():
             await session.put_records([writes[key] for key in sorted(free)])
     return holders
 
@@ -144,16 +154,18 @@ async def _take_back(records: Records, key: str, ref: str) -> str | None:
 
 
 async def _read_holders(
-    session: Session, wanted: Collection[str]
+    session: Session, dead_jobs_hold: bool, found: dict[str, Job], wanted: Collection[str]
 ) -> tuple[dict[str, str], dict[str, str]]:
-    """Return the holders that are pending or running, and those that no longer exist, by key."""
+    """Return the jobs that hold their keys, and those that no longer exist, by key."""
     if not (stored := await session.get_records(sorted(wanted))):
         return {}, {}
     # An old snapshot can show two records with one key: one that has since been deleted, and one
     # that this transaction added. Take the newer.
     named = dict(sorted((each.key, each.version) for each in stored))
     jobs = {ref_of(job): job for job in await session.locate_latest_many(sorted({*named.values()}))}
-    live = {key: ref for key, ref in named.items() if _is_live(jobs.get(ref), stored[0].read_at)}
+    found |= jobs
+    held = {ref for ref, job in jobs.items() if dead_jobs_hold or _is_live(job, stored[0].read_at)}
+    live = {key: ref for key, ref in named.items() if ref in held}
     return live, {key: ref for key, ref in named.items() if ref not in jobs}
 
 
@@ -163,8 +175,8 @@ async def _has_new_holder(session: Session, gone: dict[str, str]) -> bool:
     return dict(sorted((each.key, each.version) for each in stored)) != gone
 
 
-def _is_live(job: Job | None, now: int) -> bool:
-    return job is not None and job.standing(now) not in {"dead", "expired"}
+def _is_live(job: Job, now: int) -> bool:
+    return job.standing(now) not in {"dead", "expired"}
 
 
 def _keys_of(jobs: Sequence[tuple[str, Job]], header: str) -> dict[str, str]:

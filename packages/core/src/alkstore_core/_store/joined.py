@@ -99,7 +99,7 @@ class JoinedStore(Store):
 
     def transaction(self) -> Any:
         """Provide a handle on the application's transaction. Leaving the block does not commit."""
-        return contextlib.nullcontext(self._tx if self.in_reach else _HoppingTx(self._runtime))
+        return contextlib.nullcontext(self._tx if self.in_reach else _HoppingTx(self))
 
     async def now(self) -> int:
         """Return the time of the injected clock, or of this host."""
@@ -153,8 +153,9 @@ class _JoinedSession(PurgesInBulk):
 
 
 class _HoppingTx(TxOps):
-    def __init__(self, runtime: Runtime) -> None:
-        self._shared = runtime
+    def __init__(self, view: JoinedStore) -> None:
+        self.view: JoinedStore = view
+        self._shared = view._runtime
 
     def _use_session(self) -> Any:
         return contextlib.nullcontext(self._shared.session())

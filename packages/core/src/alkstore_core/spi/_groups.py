@@ -24,7 +24,12 @@ OPTIONAL_GROUPS: Final[Mapping[str, tuple[str, ...]]] = {
             "locate_latest_many",
         ),
     ),
-    "shortcuts": ("try_insert_unique", "try_replace_unique", "try_insert_in_line"),
+    "shortcuts": (
+        "try_insert_unique",
+        "try_replace_unique",
+        "try_insert_in_line",
+        "try_insert_once",
+    ),
     "replacing": ("replace_jobs",),
     "stored waits": ("locate_waits", "end_waits", "promote_to"),
     "finished jobs": (

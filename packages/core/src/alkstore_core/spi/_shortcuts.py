@@ -26,6 +26,18 @@ class ShortcutSession:
         `locate_latest` would show it, store nothing, and with `lock` do as `lock_record` does.
         In any other case, or to decline, store nothing and return `None`. The TTL of `key` is
         short, so it cannot overflow.
+
+        Declining while there is a record `cancel/HOLDER` lets core warn about the dropped call.
+        """
+        return None
+
+    async def try_insert_once(
+        self, job: FollowUp, key: RecordWrite, *, wake: Sequence[Topic] = ()
+    ) -> str | None:
+        """Insert a job unless its idempotency key has been used. Return the record's version.
+
+        If the record is absent, store `key` and `job`. If it is present, change nothing. To
+        decline, store nothing and return `None`. `key` has no owner, and its TTL cannot overflow.
         """
         return None
 

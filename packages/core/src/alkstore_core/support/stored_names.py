@@ -93,6 +93,8 @@ DEATH_PREFIX: Final = "death/"
 
 UNIQUE_PREFIX: Final = "unique/"
 """The job that holds a task's unique key."""
+IDEMPOTENCY_PREFIX: Final = "idempotency/"
+"""The job that the first call with an idempotency key has reached."""
 LOCK_PREFIX: Final = "lock/"
 """The job that holds a lock."""
 WAITER_PREFIX: Final = "waiter/"

@@ -40,8 +40,8 @@ EXAMPLES = {
 }
 """For each call option, the options of a call in which it has an effect."""
 
-NOT_STORED = {"tx", "shard"}
-"""These call options only choose where a job is written."""
+NOT_STORED = {"tx", "shard", "idempotency_key", "idempotency_ttl"}
+"""These call options only choose where and whether a job is written."""
 
 
 class Project:

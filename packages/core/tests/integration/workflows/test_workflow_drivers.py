@@ -16,7 +16,7 @@ from sqlalchemy import text
 from sqlalchemy.ext.asyncio import create_async_engine
 from task_rig import reaches, running
 
-from alkstore_core import ManualClock
+from alkstore_core import InvalidArgument, ManualClock
 from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain, eager
 from alkstore_postgres import PostgresStore
@@ -103,6 +103,29 @@ async def _check_level(site, client, level):
     assert await settle(app) == []
     assert (calls, await _booked(site, name)) == ([1, 1, "first", 2, "second"], 2)
     await _check_messages(site, begin, level)
+    await _check_repeats(site, begin)
+
+
+async def _check_repeats(site, begin):
+    app, seen = App(site.store), []
+
+    @app.workflow(name=secrets.token_hex(6))
+    async def note(value: str = "") -> None:
+        seen.append(value or await current_job().receive("in", str))
+
+    for value in ("rolled back", "first", "repeat"):
+        with contextlib.suppress(KeyError):
+            async with begin() as tx:
+                task = note.using(idempotency_key="event", tx=tx)
+                await done(_method(site, task, "enqueue", tx)(value))
+                call = task.using(unique_key="k").bind()
+                with pytest.raises(InvalidArgument, match="inside a transaction"):
+                    await done(_method(site, call, "ask", tx)("in", value))
+                await done(_method(site, call, "send", tx)("in", value))
+                if value == "rolled back":
+                    raise KeyError
+        assert await settle(app) == []
+    assert seen == ["first", "first"]
 
 
 async def _check_messages(site, begin, level):

@@ -1,4 +1,4 @@
-"""Enqueue one job with a unique key or a group in a single statement."""
+"""Enqueue one job with a key or a group in a single statement."""
 
 from __future__ import annotations
 
@@ -24,10 +24,12 @@ from sqlalchemy import (
 
 from alkstore_core.sql.dialect import FOREVER, NOW, Elements, in_rows, unindexed, upsert
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json
+from alkstore_core.sql.ops.records import present
 from alkstore_core.sql.ops.replacing import overwrite
 from alkstore_core.sql.ops.waits import as_waiting
 from alkstore_core.sql.refs import after_ref, has_ref, ref_in
 from alkstore_core.sql.tables import READY, dead_jobs, jobs, records, waiting_jobs
+from alkstore_core.support.stored_names import CANCEL_PREFIX
 from alkstore_postgres._connection.lock_waits import LOCK_TIMEOUT_MS
 from alkstore_postgres._notify.gate import NOTIFY_ALL, TRY_NOTIFY_ALL
 from alkstore_postgres._ops.expressions import materialized
@@ -74,7 +76,10 @@ _replaced = (
 )
 _is_ours = exists().select_from(_added) | exists().select_from(_replaced)
 _is_live = _count(jobs, func.coalesce(jobs.c.expires_at, FOREVER) > NOW, ~maybe_outdated) > ZERO
-_live = select(_found).where(_is_live).scalar_subquery()
+_stop_request = literal_column(f"'{CANCEL_PREFIX}'", Text).concat(_found.c.version)
+_stops = select(func.count()).where(_c.key == _stop_request).correlate(_found).scalar_subquery()
+_live = select(_found).where(_is_live, _stops == ZERO).scalar_subquery()
+_first_call = select(_c.version).where(*_taken, present).limit(ONE).scalar_subquery()
 _locked = select(_c.version).where(_c.key == _key["key"], _c.version == _live).with_for_update()
 
 # The key is locked before the job, as in a transaction that makes separate calls.
@@ -104,14 +109,22 @@ _with_lock_timeout = func.set_config(
 
 @functools.cache
 def _unique(
-    notify: Select[Any], *, lock: bool, timed: bool, replace: bool = False, brief: bool = False
+    notify: Select[Any],
+    *,
+    lock: bool,
+    timed: bool,
+    once: bool = False,
+    replace: bool = False,
+    brief: bool = False,
 ) -> Select[Any]:
     values = _timed if timed else _at_once
-    row = select(*values.values()).where(_is_ours)
+    row = select(*values.values()).where(exists().select_from(_added) if once else _is_ours)
     job = insert(jobs).from_select(list(values), row).returning(ONE).cte("job")
     stored, holder = exists().select_from(job), _locked.scalar_subquery() if lock else _live
     changed: ColumnElement[bool] = stored
-    if replace:
+    if once:
+        holder = _first_call
+    elif replace:
         holder = select(_overwritten).scalar_subquery()
         changed |= holder.is_not(None)
     statement = select(
@@ -122,6 +135,7 @@ def _unique(
 
 # Named for the golden SQL file and the query plan tests.
 UNIQUE = _unique(TRY_NOTIFY_ALL, lock=False, timed=False)
+ONCE = _unique(TRY_NOTIFY_ALL, lock=False, timed=False, once=True)
 UNIQUE_LOCKING = _unique(NOTIFY_ALL, lock=True, timed=True)
 UNIQUE_REPLACING = _unique(TRY_NOTIFY_ALL, lock=True, timed=True, replace=True, brief=True)
 
@@ -143,12 +157,18 @@ def add_record_and_job(
     lock: bool,
     unless: Sequence[str] | None = None,
     in_tx: bool = False,
+    once: bool = False,
 ) -> Op[str | None]:
-    """Implement `Session.try_insert_unique`, or with `unless`, `Session.try_replace_unique`."""
+    """Implement `Session.try_insert_unique`.
+
+    With `unless` it is `Session.try_replace_unique`, and with `once`, `Session.try_insert_once`.
+    """
     timed = (job.spec.delay, job.spec.run_at, job.spec.expires) != (None, None, None)
     notify = NOTIFY_ALL if wake.defer is None else TRY_NOTIFY_ALL
     brief = (milliseconds := LOCK_TIMEOUT_MS.get()) is not None
-    statement = _unique(notify, lock=lock, timed=timed, replace=unless is not None, brief=brief)
+    statement = _unique(
+        notify, lock=lock, timed=timed, once=once, replace=unless is not None, brief=brief
+    )
     waiting = {"lock_timeout": str(milliseconds)} if brief else {}
     replacing = {} if unless is None else {"unless": as_json(unless), "in_tx": in_tx}
     result = yield statement, _given(wake, job, record=key) | replacing | waiting

@@ -62,15 +62,19 @@ def closed_key(ref: str, topic: str) -> str:
     return f"{layout.steps(ref)}{CLOSED_PART}{keys.digest(topic)}"
 
 
+async def lock_topic(session: Session, inbox: str, topic: str) -> None:
+    """Keep other transactions from sending to a topic, and from closing it."""
+    await session.add_or_lock_records((_head(inbox, topic),))
+
+
 async def add_message(
     session: Session, inbox: str, job: Job | None, topic: str, text: str
 ) -> Answer:
-    """Add a message in the session's transaction. `text` is the JSON of its value.
+    """Add a message after `lock_topic`. `text` is the JSON of its value.
 
     `job` has the inbox now. It is `None` if the chain continues too quickly to be read.
     """
     head, prefix = _head(inbox, topic), messages_prefix(inbox, topic)
-    await session.add_or_lock_records((head,))
     ref = ref_of(job) if job else inbox
     closed, wait = closed_key(ref, topic), layout.wait(ref)
     read = {each.key: each for each in await session.get_records((head.key, closed, wait))}

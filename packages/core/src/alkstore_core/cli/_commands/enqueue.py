@@ -34,12 +34,14 @@ from alkstore_core.cli._params import (
 from alkstore_core.cli._render.escaping import safe, shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._shutdown import interrupted_at_once
-from alkstore_core.cli._target import suggested
+from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.cli._task_names import mention_full_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._short_names import full_names
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.stored_names import OPTIONS_PREFIX
+from alkstore_core.tasks._enqueuing.idempotency import enqueue_once
+from alkstore_core.tasks._enqueuing.option_values import check_option_values
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
@@ -75,6 +77,12 @@ BATCH: Final = 1000
 )
 @click.option("--backoff", type=Seconds(), help="Base delay between attempts.")
 @click.option("--retention", type=Seconds(), help="How long to keep the job once it is dead.")
+@click.option(
+    "--idempotency-key", metavar="KEY", help="Do nothing if an earlier call had this key."
+)
+@click.option(
+    "--idempotency-ttl", type=Seconds(least=1), help="How long the key lasts. Default: 7d."
+)
 @outbox_option
 @exact_option
 @click.option("--create", is_flag=True, help="Create the SQLite file if it does not exist.")
@@ -105,7 +113,15 @@ def enqueue(
     defaults, not your application's queue options.
 
     With --lines, each batch is one transaction and its ids are printed after it commits.
+
+    With --idempotency-key, the first call's ref is printed instead of an id.
     """
+    once = {name: options.pop(name) for name in ("idempotency_key", "idempotency_ttl")}
+    has_key = once["idempotency_key"] is not None
+    if has_key and (lines or outbox):
+        raise click.UsageError("--idempotency-key cannot be used with --lines or --outbox")
+    if once["idempotency_ttl"] and not has_key:
+        raise click.UsageError("--idempotency-ttl needs --idempotency-key")
     if options["delay"] is not None and options["run_at"] is not None:
         raise click.UsageError("--delay and --run-at are mutually exclusive")
     opts = EnqueueOpts(headers=dict(headers) or None, **options)
@@ -128,8 +144,11 @@ def enqueue(
         payloads = [(0, stdin_payload() if payload == "-" else typed_payload(data))]
     else:
         payloads = stdin_payloads()
-    flags = {"outbox": outbox, "exact": exact, "create": create, "as_json": as_json}
-    work = _enqueue(url, queue, payloads, batch, opts, given, **flags)
+    flags = {"exact": exact, "create": create, "as_json": as_json}
+    if has_key:
+        work = _enqueue_once(url, queue, next(iter(payloads))[1], opts, given, once, **flags)
+    else:
+        work = _enqueue(url, queue, payloads, batch, opts, given, outbox=outbox, **flags)
     with interrupted_at_once():
         run(work)
 
@@ -221,6 +240,34 @@ async def _enqueue(
         # broken pipe or an error writing the output.
         say(tally.summary())
         raise
+
+
+async def _enqueue_once(
+    url: str | None,
+    name: str,
+    payload: object,
+    opts: EnqueueOpts,
+    queue_options: dict[str, int],
+    once: dict[str, Any],
+    *,
+    exact: bool,
+    create: bool,
+    as_json: bool,
+) -> None:
+    check_option_values(name, once)
+    async with opened(url, create=create) as store:
+        queue = store.queue(await destination(store, name), QueueOpts(**queue_options))
+        if not exact:
+            await reject_short_name(store, name, payload)
+        is_task = name in (await TaskNames.read(store)).defaults
+        task = name if is_task else split_task_queue(name)[0]
+        first, is_duplicate = await enqueue_once(store, queue, payload, opts, task, once)
+        if is_duplicate:
+            say("nothing was enqueued, because an earlier call had the same idempotency key")
+        if as_json:
+            emit({"ref": ref_id(first), "duplicate": is_duplicate})
+        else:
+            click.echo(ref_id(first))
 
 
 async def destination(store: Store, name: str) -> str:

@@ -11,6 +11,7 @@ _BUILT_ON: Final = {
     ),
     "insert_many": ("insert_jobs",),
     "try_insert_unique": ("insert_jobs", "add_records", "swap_record", "lock_record"),
+    "try_insert_once": ("insert_jobs", "add_records"),
     "replace_jobs": ("insert_jobs",),
     "try_replace_unique": ("insert_jobs", "add_records", "lock_record", "replace_jobs"),
     "try_insert_in_line": ("insert_jobs", "insert_many", "put_records", "signal"),

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.tasks._api.task import Task
     from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._enqueuing.producer import CallOptions
+    from alkstore_core.tasks._enqueuing.call_options import CallOptions
     from alkstore_core.values import Job
 
 

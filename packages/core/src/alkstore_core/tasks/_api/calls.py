@@ -1,9 +1,10 @@
 """A call of a task that has not been enqueued yet."""
 
+# ruff: noqa: ASYNC109 - `timeout` is part of the public API, and matches the `_sync` forms.
 from __future__ import annotations
 
 import logging
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.store import Store
@@ -12,8 +13,10 @@ from alkstore_core.support.names import check_name
 from alkstore_core.support.shards import DEFAULT, public_id
 from alkstore_core.tasks._api.unawaited import log_if_dropped
 from alkstore_core.tasks._definition.definition import check_flag, timetable_of
+from alkstore_core.tasks._enqueuing.notices import warn_of_cancelled_holder
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._refs.refs import TaskRef
+from alkstore_core.tasks._refs.requests import Request
 from alkstore_core.tasks._running.context import check_enqueue, running_job
 from alkstore_core.tasks._running.job_context import Child
 from alkstore_core.tasks._schedules.schedules import NewSchedule, TaskSchedule
@@ -27,7 +30,8 @@ if TYPE_CHECKING:
     from alkstore_core.clock import Clock
     from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._enqueuing.producer import CallOptions
+    from alkstore_core.tasks._enqueuing.call_options import CallOptions
+    from alkstore_core.tasks._refs.published import Timeout
 
 T = TypeVar("T")
 R_co = TypeVar("R_co", covariant=True)
@@ -98,9 +102,79 @@ class Call(Child[R_co]):
         async with self._app._mode.writing(source, target, refs := [job.ref]):  # noqa: SLF001
             if isinstance(target, Store):
                 refs.append(await stores.call(target, job.commit))
+            elif job.mark is not None:
+                refs.append(await destination.write_all_or_nothing(target, job.write))
             else:
                 refs.append(await stores.in_tx(target, job.write))
         return self._ref(job, refs[-1], source)
+
+    async def send(self, topic: str, value: object = None) -> TaskRef[R_co]:
+        """Send a message to the job with this call's `unique_key`, or start that job with it.
+
+        Both happen in one transaction. A dead job keeps the message for its redrive. If the job has
+        closed the topic or is being cancelled, wait for its end and start the next one.
+
+        With an `idempotency_key`, a repeat for the same unique key and topic sends nothing.
+
+        Returns:
+            The job that has got the message. `duplicate` is false if this call has started it.
+
+        Raises:
+            TimeoutError: Nothing was sent, because such a job has not ended within 30 seconds. A
+                sender in a transaction gets this at once, and its transaction stays usable.
+            InvalidArgument: The task is not a workflow, the call has no `unique_key`, or one of
+                the limits of `TaskRef.send` is exceeded.
+
+        """
+        return await self._request().send(topic, value)
+
+    def send_sync(self, topic: str, value: object = None) -> TaskRef[R_co]:
+        """Call `send` from synchronous code."""
+        return self._request().send_sync(topic, value)
+
+    @overload
+    async def ask(self, topic: str, value: object, kind: type[T], timeout: Timeout = 10) -> T: ...
+    @overload
+    async def ask(
+        self, topic: str, value: object = None, kind: Any = ..., timeout: Timeout = 10
+    ) -> Any: ...
+    async def ask(
+        self, topic: str, value: object = None, kind: Any = Any, timeout: Timeout = 10
+    ) -> Any:
+        """Call `send` with `(request_id, value)`, and return what the job publishes under that id.
+
+        With an `idempotency_key`, a repeat sends nothing and returns the first request's reply.
+
+        Args:
+            topic: The topic that the job passes to `receive`.
+            value: JSON data, or any type that a task's argument can have.
+            kind: The type of the reply.
+            timeout: How long to wait for the job and its reply, or `None` for no limit.
+
+        Raises:
+            TimeoutError: There was no reply in time. The job may still handle the message.
+            ResultUnavailable: The job is dead and keeps the message for its redrive, it has ended
+                without a reply, or the reply has expired.
+            InvalidArgument: As for `send`, or the call is in a transaction, whose message no
+                worker could see during the wait.
+
+        """
+        return await self._request().ask(topic, value, kind, timeout)
+
+    @overload
+    def ask_sync(self, topic: str, value: object, kind: type[T], timeout: Timeout = 10) -> T: ...
+    @overload
+    def ask_sync(
+        self, topic: str, value: object = None, kind: Any = ..., timeout: Timeout = 10
+    ) -> Any: ...
+    def ask_sync(
+        self, topic: str, value: object = None, kind: Any = Any, timeout: Timeout = 10
+    ) -> Any:
+        """Call `ask` from synchronous code."""
+        return self._request().ask_sync(topic, value, kind, timeout)
+
+    def _request(self) -> Request:
+        return Request(self._task, self._app, self._payload, self._options)
 
     async def schedule(
         self,
@@ -182,10 +256,11 @@ class Call(Child[R_co]):
     def _ref(self, job: NewJob, holder: str, source: stores.StoreSource) -> TaskRef[R_co]:
         """Build the `TaskRef` to return from an enqueue.
 
-        `holder` is `job.ref`, or the ref of the existing job if its unique key made `job` a
-        duplicate.
+        `holder` is `job.ref`, or the ref of the existing job if a key made `job` a duplicate.
         """
-        if holder != job.ref and (caller := running_job.get(None)) and caller.ref == holder:
+        if job.has_cancelled_holder:
+            warn_of_cancelled_holder(self._source, self.name, public_id(source.name, holder))
+        elif holder != job.ref and (caller := running_job.get(None)) and caller.ref == holder:
             _log.warning(
                 "task %r: job %d has enqueued its own unique key, so no new job was created; to "
                 "run again after this job, call current_job().continue_with(task.bind(...))",

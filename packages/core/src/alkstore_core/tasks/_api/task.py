@@ -10,8 +10,8 @@ from alkstore_core._state import keys
 from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.unawaited import log_if_dropped
+from alkstore_core.tasks._enqueuing.call_options import CallOptions, check_option_names, for_payload
 from alkstore_core.tasks._enqueuing.option_values import check_option_values
-from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names, for_payload
 from alkstore_core.tasks._refs import finding
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.context import direct_call

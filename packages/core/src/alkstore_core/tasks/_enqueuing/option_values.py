@@ -9,10 +9,11 @@ import functools
 import json
 import logging
 from typing import TYPE_CHECKING, Final
+from uuid import UUID
 
 from alkstore_core._attempts.validation import check_options
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.support.durations import check_duration_text
+from alkstore_core.support.durations import check_duration_text, round_up
 from alkstore_core.support.logs import event
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.times import checked_time
@@ -38,6 +39,8 @@ def check_option_values(task: str, options: Mapping[str, object]) -> None:
             continue
         if name in {"delay", "expires"}:
             check_duration_text(name, value)
+        elif name in {"idempotency_key", "idempotency_ttl"}:
+            _check_idempotency(name, value)
         elif name == "unique_key" and len(text := str(value)) > MAX_KEY_LENGTH:
             raise _too_long(name, text, f"{MAX_KEY_LENGTH:,} characters")
         elif name in {"lock", "group"} and not _fits(text := str(value)):
@@ -61,6 +64,20 @@ def check_replace(task: str, options: Mapping[str, object]) -> None:
     else:
         return
     raise InvalidArgument(f"task {task!r}: replace=True {problem}")
+
+
+def _check_idempotency(name: str, value: object) -> None:
+    if name == "idempotency_ttl":
+        check_duration_text(name, value)
+        if type(seconds := round_up(value)) is not int or seconds <= 0:
+            raise InvalidArgument(f"{name} must be a positive duration, not {quoted(value)}")
+    elif isinstance(value, bool) or not isinstance(value, str | int | UUID):
+        # The text of another object may differ between two deliveries, or be the same for all.
+        raise InvalidArgument(f"{name} must be a string, an integer or a UUID, not {quoted(value)}")
+    elif not str(value).strip():
+        raise InvalidArgument(
+            f"{name} is empty, so unrelated calls would share it; pass None for a call without one"
+        )
 
 
 def _fits(name: str) -> bool:

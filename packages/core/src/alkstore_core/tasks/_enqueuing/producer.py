@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import copy
-from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict
+from typing import TYPE_CHECKING, Final, Literal
 
 from attrs import evolve
 
 from alkstore_core._attempts.validation import check_options
+from alkstore_core._job_records.stop_requests import being_stopped
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import group_headers
@@ -17,7 +18,7 @@ from alkstore_core._state.unique import held_by, reserve_key, take_keys
 from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import DatabaseError, InvalidArgument
-from alkstore_core.headers import encode_ref, with_unset
+from alkstore_core.headers import encode_ref
 from alkstore_core.spi import FollowUp, NewWait, Topic
 from alkstore_core.support.capabilities import WritesDirectly
 from alkstore_core.support.durations import round_up, to_seconds
@@ -29,13 +30,13 @@ from alkstore_core.support.stored_names import (
     ORIGIN_HEADER,
     PARENT_HEADER,
     REF_HEADER,
-    SQL_HEADER,
     TIMEOUT_HEADER,
     TIMES_HEADER,
     UNDOES_HEADER,
     UNIQUE_HEADER,
 )
 from alkstore_core.support.times import checked_time
+from alkstore_core.tasks._enqueuing.idempotency import insert_once, mark_of, taking
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._enqueuing.option_values import check_replace
 from alkstore_core.tasks._stores import stores
@@ -43,8 +44,6 @@ from alkstore_core.values import EnqueueOpts
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
-    from datetime import datetime, timedelta
-    from uuid import UUID
 
     from alkstore_core._store.records import Records
     from alkstore_core.clock import Clock
@@ -53,6 +52,8 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
     from alkstore_core.support.capabilities import DirectWriter
     from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._enqueuing.call_options import CallOptions
+    from alkstore_core.values import Job
 
 
 _WITHOUT_SPEC: Final = frozenset({"tx", "shard", "queue"})
@@ -79,77 +80,11 @@ class KeyDigest(str):
     __slots__ = ()
 
 
-class CallOptions(TypedDict, total=False):
-    """The keyword arguments of `Task.using`. Durations are as in `TaskOptions`."""
-
-    tx: object
-    """Enqueue in this transaction: a transaction handle, or anything that `store.join` takes."""
-    shard: str | None
-    """Enqueue in this shard, or in the main store if `None`.
-
-    Default: the shard on which `tx` is open, or else the shard of the running job.
-    """
-    delay: float | timedelta | str | None
-    """Run no sooner than this long from now. Rounding can add up to two seconds."""
-    run_at: float | datetime | str | None
-    """Run no sooner than this Unix time, aware datetime or text such as `"2026-01-31"`."""
-    expires: float | timedelta | str | None
-    """Do not start the job once this much time has passed since the enqueue.
-
-    The deadline is rounded down to a whole second, unless that would leave the job no time to
-    start.
-    """
-    queue: str | None
-    """Enqueue in this queue instead of the task's usual one. The App must declare the queue."""
-    priority: int
-    """Override the task's priority."""
-    max_attempts: int | None
-    """Override the task's attempt limit."""
-    timeout: float | timedelta | str | None
-    """Override the task's time limit of one attempt."""
-    headers: dict[str, str] | None
-    """Metadata to store with the job."""
-    unique_key: str | int | UUID | None
-    """If a pending or running job of this task has this key, return it instead of enqueuing."""
-    unique_until: Literal["finished", "started"]
-    """When the job frees its `unique_key`. Default: `"finished"`, or `"started"` with `replace`."""
-    replace: bool
-    """Give this call's arguments and options to the job with this `unique_key`.
-
-    If a worker has already claimed or started that job, enqueue a new one.
-    """
-    lock: str | int | UUID | None
-    """Run at most one job with this lock name at a time, across all tasks and processes."""
-    group: str | int | UUID | None
-    """Jobs with the same group name start in the order they were enqueued, across all tasks."""
-    group_concurrency: int | None
-    """The most jobs of the group that may be in progress at once, up to 1,000. Default: 1."""
-    group_rate_limit: str | None
-    """The most job starts per period in this group, such as `"10/s"`."""
-
-
-def check_option_names(caller: str, options: CallOptions) -> None:
-    """Raise `TypeError` for a keyword argument that is not one of the `CallOptions`."""
-    if unknown := options.keys() - CallOptions.__optional_keys__:
-        known = ", ".join(sorted(CallOptions.__optional_keys__))
-        raise TypeError(f"{caller}() has no option {min(unknown)!r}; use {known}")
-
-
-def for_payload(options: CallOptions, unset: Any) -> CallOptions:
-    """Return a call's options, with the headers that describe its payload."""
-    if unset is None and "headers" not in options:
-        return options
-    headers = with_unset(options.get("headers"), unset)
-    if headers and SQL_HEADER in headers:  # The caller has copied another job's headers.
-        headers = {name: value for name, value in headers.items() if name != SQL_HEADER}
-    return {**options, "headers": headers}
-
-
 class NewJob:
     """A validated task call, ready to be inserted as a job.
 
-    The write methods return the new job's `ref`. If another job holds the same unique key, they
-    insert nothing and return that job's ref.
+    The write methods return the new job's `ref`. If another job holds the same unique key, or an
+    earlier call had the same idempotency key, they insert nothing and return that job's ref.
 
     Creating a `NewJob` calls the App's `on_enqueue` hooks, so create it in the thread or asyncio
     task that enqueues the job. Workers pass `hooks="log"` for periodic jobs, so that a failing hook
@@ -169,6 +104,8 @@ class NewJob:
         "_spec",
         "_unique",
         "_until_started",
+        "has_cancelled_holder",
+        "mark",
         "ref",
     )
 
@@ -193,12 +130,17 @@ class NewJob:
         self._payload = payload
         self._unique: str | None = None
         self._until_started = self._replace = False
+        self.mark: RecordWrite | None = None
+        """The record of the call's idempotency key."""
+        self.has_cancelled_holder = False
+        """Whether a write has found the unique key held by a job that is being cancelled."""
         if parent is None and follows is None and _WITHOUT_SPEC.issuperset(options):
             text = encode_ref(self.ref)
             if task.keep_finished is not None:
                 text = f'{text[:-1]},"{KEEP_HEADER}":"{task.keep_finished}"}}'
             self._spec = task.resolver.resolve_ready(task.priority, text)
         else:
+            self.mark = mark_of((task.name,), options, self.ref, clock)
             links = {PARENT_HEADER: parent} if parent else follows or {}
             self._spec = self._resolve(
                 task, options, clock, links, is_follow_up=follows is not None
@@ -275,13 +217,26 @@ class NewJob:
         job.ref, job._spec = ref, with_ref(self.follow_up(), ref).spec
         return job
 
+    @property
+    def key_record(self) -> str:
+        """The key of the record that names the holder of the job's unique key."""
+        return self._unique or ""
+
+    async def write_if_key_is_unused(self, session: Session) -> bool:
+        """Write the job and return true, unless a live or a dead job has its unique key."""
+        wanted = (self.key_record, self.ref, False)
+        if (await take_keys(session, (wanted,), dead_jobs_hold=True))[self.key_record] != self.ref:
+            return False
+        await _insert(session, (self,))
+        return True
+
     async def reserve_key(self, session: Session) -> bool:
         """Lock the job's unique key, if any. Return false if another transaction holds it."""
         return self._unique is None or await reserve_key(session, self._unique, self.ref)
 
     def commit_sync(self, store: Store) -> str:
         """Like `commit`, for synchronous code. Write in the calling thread if the engine can."""
-        writer = stores.direct(store) if self._unique is None else None
+        writer = stores.direct(store) if self._unique is None and self.mark is None else None
         if writer is None or not self._commit_directly(store, writer):
             return stores.call_sync(store, self.commit)
         return self.ref
@@ -302,7 +257,7 @@ class NewJob:
     async def commit(self, records: Records) -> str:
         """Write the job in a transaction of its own."""
         try:
-            if self._unique is self._group is None:
+            if self._unique is self._group is None and self.mark is None:
                 return await self._write_in_steps(await records.writer())
             return await records.commit_alone(lambda: self._commit_with_records(records))
         except DatabaseError as error:
@@ -323,7 +278,12 @@ class NewJob:
         return await self._write_at_once(session) or await self._write_in_steps(session)
 
     async def _write_at_once(self, session: Session) -> str | None:
-        """Write a job that has either a unique key or a group in one call, if the engine can."""
+        """Write a job that has only one key or a group in one call, if the engine can."""
+        if self.mark is not None:
+            if self._unique or self._group:
+                return None
+            wake = (Topic("queue", self._queue),)
+            return await session.try_insert_once(self._row(), self.mark, wake=wake)
         if self._unique and not self._group:
             key, wake = held_by(self._unique, self.ref), (Topic("queue", self._queue),)
             if self._replace:
@@ -338,12 +298,13 @@ class NewJob:
         return None
 
     async def _write_in_steps(self, session: Session) -> str:
-        if self._group is not None or self._replace:
+        if self._group is not None or self._replace or (self.mark and self._unique):
             return (await write_many(session, (self,)))[0]
+        if self.mark is not None:
+            return await insert_once(session, self.follow_up(), self.mark)
         holder = self.ref
         if self._unique is not None:
-            wanted = (self._unique, self.ref, self._until_started)
-            holder = (await take_keys(session, (wanted,)))[self._unique]
+            holder = (await _take_unique_keys(session, (self,)))[self._unique]
         if holder == self.ref:
             wake = (Topic("queue", self._queue),)
             await session.insert_jobs(self._queue, (self._payload,), self._spec, wake=wake)
@@ -356,16 +317,38 @@ async def write_many(session: Session, jobs: Sequence[NewJob]) -> list[str]:
     If another job already holds a job's unique key, write nothing for it and return the other job's
     ref. If several of these jobs have the same key, only the first is written. With `replace`, the
     job of a key gets the arguments and options of the last call that has that option.
+
+    A call whose idempotency key has been used, also by an earlier one of these, has no effect.
     """
     # ruff: noqa: SLF001 - this is the bulk form of `NewJob.write`.
+    if not (marks := {job.mark.key: job.mark for job in reversed(jobs) if job.mark}):
+        return await _write_first_calls(session, jobs)
+    async with taking(session, marks.values()) as earlier:
+        firsts = [
+            (earlier.get(job.mark.key) or marks[job.mark.key]).version if job.mark else job.ref
+            for job in jobs
+        ]
+        new = [job for job, first in zip(jobs, firsts, strict=True) if job.ref == first]
+        holders = zip(new, await _write_first_calls(session, new), strict=True)
+        # These calls have reached the holders of their unique keys, and so must their repeats.
+        reached = {job.ref: holder for job, holder in holders if holder != job.ref}
+        for job in new:
+            if job.mark and job.has_cancelled_holder:  # The call is lost, so a retry must count.
+                await session.delete_record(marks.pop(job.mark.key).key, job.ref)
+        if moved := [mark for mark in marks.values() if mark.version in reached]:
+            await session.put_records([m._replace(version=reached[m.version]) for m in moved])
+        return [reached.get(first, first) for first in firsts]
+
+
+async def _write_first_calls(session: Session, jobs: Sequence[NewJob]) -> list[str]:
     refs = [job.ref for job in jobs]
-    if unique := [(job._unique, job.ref, job._until_started) for job in jobs if job._unique]:
+    if unique := [job for job in jobs if job._unique]:
         if latest := {job._unique: job for job in jobs if job._replace and job._unique}:
             # An engine that lacks the method raises now, before anything is written.
             await session.replace_jobs(())
-        holders = await take_keys(session, unique)
+        holders = await _take_unique_keys(session, unique)
         if latest:
-            first = {key: ref for key, ref, _ in reversed(unique)}
+            first = {job._unique: job.ref for job in reversed(unique)}
             latest = {key: job._with_ref(first[key]) for key, job in latest.items()}
             calls = {key: (job.ref, job._row()) for key, job in latest.items()}
             for key, (ref, row) in (await replace_holders(session, calls, holders)).items():
@@ -375,10 +358,25 @@ async def write_many(session: Session, jobs: Sequence[NewJob]) -> list[str]:
         refs = [holders[job._unique] if job._unique else job.ref for job in jobs]
         jobs = [job for job, holder in zip(jobs, refs, strict=True) if holder == job.ref]
     if jobs:
-        queues = {job._queue for job in jobs if job._group is None}
-        wake = [Topic("queue", queue) for queue in sorted(queues)]
-        ids = await session.insert_many([job._row() for job in jobs], wake=wake)
-        grouped = [(j._group, j.ref, id_) for j, id_ in zip(jobs, ids, strict=True) if j._group]
-        places = [layout.place(*each) for each in grouped]
-        await layout.announce(session, (group for group, _, _ in grouped), places)
+        await _insert(session, jobs)
     return refs
+
+
+async def _take_unique_keys(session: Session, jobs: Sequence[NewJob]) -> dict[str, str]:
+    """Return the holder of each job's key, and note the holders that are being cancelled."""
+    found: dict[str, Job] = {}
+    wanted = [(job.key_record, job.ref, job._until_started) for job in jobs]
+    holders = await take_keys(session, wanted, found=found)
+    stopping = await being_stopped(session, found.values())
+    for job in jobs:
+        job.has_cancelled_holder = holders[job.key_record] in stopping and not job._replace
+    return holders
+
+
+async def _insert(session: Session, jobs: Sequence[NewJob]) -> None:
+    queues = {job._queue for job in jobs if job._group is None}
+    wake = [Topic("queue", queue) for queue in sorted(queues)]
+    ids = await session.insert_many([job._row() for job in jobs], wake=wake)
+    grouped = [(j._group, j.ref, id_) for j, id_ in zip(jobs, ids, strict=True) if j._group]
+    places = [layout.place(*each) for each in grouped]
+    await layout.announce(session, (group for group, _, _ in grouped), places)

@@ -13,7 +13,7 @@ from alkstore_core.tasks._stores import destination, reading, stores
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Session
-    from alkstore_core.tasks._enqueuing.producer import CallOptions
+    from alkstore_core.tasks._enqueuing.call_options import CallOptions
     from alkstore_core.tasks._stores.stores import StoreSource
 
 

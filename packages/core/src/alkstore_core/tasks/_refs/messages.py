@@ -46,6 +46,7 @@ class Message:
             is_unsure = self._found is None and await session.has_job(found.ref) is None
             return None if is_unsure else "refused"
         self.ref = found.ref
+        await inboxes.lock_topic(session, found.first, self._topic)
         return await inboxes.add_message(session, found.first, found.job, self._topic, self._text)
 
     async def find_job(self, records: Records) -> None:
@@ -67,11 +68,7 @@ class Message:
     def is_accepted(self, answer: inboxes.Answer | None) -> bool:
         """Convert the result of `write`. Raising only now leaves the transaction usable."""
         if answer == "full":
-            raise InvalidArgument(
-                f"topic {self._topic!r} of job {self.ref} is at its limit of {inboxes.MAX_UNREAD} "
-                f"unread messages or {inboxes.MAX_UNREAD_BYTES} bytes; check that the job is "
-                "receiving them, and send this one later"
-            )
+            raise full_topic(self._topic, self.ref)
         return answer == "accepted"
 
 
@@ -80,3 +77,12 @@ class ChainMessage(Message):
 
     async def _find(self, session: Session) -> Latest:
         return (await find_for_task(session, self.ref, self._task))[0]
+
+
+def full_topic(topic: str, ref: str) -> InvalidArgument:
+    """Return the error for a topic that has too many unread messages."""
+    return InvalidArgument(
+        f"topic {topic!r} of job {ref} is at its limit of {inboxes.MAX_UNREAD} "
+        f"unread messages or {inboxes.MAX_UNREAD_BYTES} bytes; check that the job is "
+        "receiving them, and send this one later"
+    )

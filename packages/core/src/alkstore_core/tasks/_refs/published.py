@@ -109,13 +109,19 @@ class Lookup:
     def value(self, kind: Any) -> Any:
         """Return the value that was found, as type `kind`."""
         if self._found is None:
-            raise TimeoutError(f"{self._missing()} yet")
+            raise self._late()
         return restore_unset(codec_of(kind).decode(self._found["value"]), self._found.get("unset"))
 
     async def _check_live(self, records: Records, job: Job) -> None:
         now = await records.store.now() if job.expires_at else 0
         if (standing := job.standing(now)) in {"dead", "expired"}:
-            raise ResultUnavailable(f"{self._missing()}, and is {standing}")
+            raise self._dead(standing)
+
+    def _late(self) -> TimeoutError:
+        return TimeoutError(f"{self._missing()} yet")
+
+    def _dead(self, standing: str) -> ResultUnavailable:
+        return ResultUnavailable(f"{self._missing()}, and is {standing}")
 
     def _unavailable(self) -> ResultUnavailable:
         return ResultUnavailable(
@@ -133,6 +139,28 @@ class Lookup:
         if self._seconds is None:
             return None
         return max(0, self._began + self._seconds - time.monotonic())
+
+
+class ReplyLookup(Lookup):
+    """The wait of one `Call.ask`, whose message is already stored."""
+
+    def _late(self) -> TimeoutError:
+        return TimeoutError(
+            f"job {self._ref!r} has not replied in time; the message is kept, so repeat the "
+            "request only if it has an idempotency_key"
+        )
+
+    def _dead(self, standing: str) -> ResultUnavailable:
+        return ResultUnavailable(
+            f"job {self._ref!r} is {standing} and has not replied; the message is kept for its "
+            "redrive, so repeat the request only if it has an idempotency_key"
+        )
+
+    def _unavailable(self) -> ResultUnavailable:
+        return ResultUnavailable(
+            f"the message was delivered, but job {self._ref!r} has ended without a reply, or the "
+            "reply has expired; replies last for the task's keep_result"
+        )
 
 
 class ChainLookup(Lookup):

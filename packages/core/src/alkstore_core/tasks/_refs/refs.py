@@ -60,7 +60,7 @@ class TaskRef(Generic[R_co]):
     id: str = field()
     """The job's id, including its shard. Retries, redrive and `alkstore copy` do not change it."""
     duplicate: bool = field(default=False, eq=False)
-    """Whether the enqueue found or replaced this job by its `unique_key`, and created none."""
+    """Whether the call found this job by a `unique_key` or `idempotency_key`, and created none."""
 
     @property
     def chain(self) -> Chain:

@@ -32,9 +32,10 @@ if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.spi import Session, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._enqueuing.producer import CallOptions
+    from alkstore_core.tasks._enqueuing.call_options import CallOptions
 
 MAX_ARGUMENT_BYTES: Final = 2**20
+_NOT_STORED: Final = frozenset({"tx", "shard", "idempotency_key", "idempotency_ttl"})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -68,6 +69,17 @@ class TaskSchedule:
         return spec_of(self.cron or self.every or 0, self.timezone or "")
 
 
+def _check_options(name: str, options: CallOptions) -> None:
+    """Reject the options that suit only a single job."""
+    for option in ("run_at", "idempotency_key"):
+        if (value := options.get(option)) is not None:
+            raise InvalidArgument(
+                f"schedule {name!r} cannot use {option}={quoted(value)}; remove it"
+            )
+    if options.get("replace"):
+        raise InvalidArgument(f"schedule {name!r} cannot use replace=True; remove it")
+
+
 class NewSchedule:
     """A validated schedule. Creating one calls the App's `on_enqueue` hooks."""
 
@@ -83,18 +95,13 @@ class NewSchedule:
     ) -> None:
         self._key = key_of(name)
         self._times = times
-        if (run_at := options.get("run_at")) is not None:
-            raise InvalidArgument(
-                f"schedule {name!r} cannot use run_at={quoted(run_at)}; remove it"
-            )
-        if options.get("replace"):
-            raise InvalidArgument(f"schedule {name!r} cannot use replace=True; remove it")
+        _check_options(name, options)
         if len(payload) > MAX_ARGUMENT_BYTES:
             raise InvalidArgument(
                 f"schedule {name!r}: the arguments are {len(payload):,} bytes of JSON and the "
                 f"limit is {MAX_ARGUMENT_BYTES:,}; store the data and pass its key"
             )
-        kept: Any = {key: value for key, value in options.items() if key not in {"tx", "shard"}}
+        kept: Any = {key: value for key, value in options.items() if key not in _NOT_STORED}
         if not overlap:
             if kept.get("unique_until") == "started":
                 raise InvalidArgument(

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from alkstore_core.clock import Clock
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._enqueuing.producer import CallOptions
+    from alkstore_core.tasks._enqueuing.call_options import CallOptions
 
 KEEP_S: Final = 366 * 86_400
 """How long a periodic task's record outlives its next run time if no worker updates it."""

@@ -45,7 +45,7 @@ _GROUP: Final = ("group", "group_concurrency", "group_rate_limit")
 
 def clean_up_job(context: JobContext, call: Any) -> FollowUp:
     """Build the job for `CurrentJob.on_cancel`. It gets its ref when it is enqueued."""
-    options: Any = _options(context, call, ("tx", "replace", "unique_key"))
+    options: Any = _options(context, call, ("tx", "replace", "unique_key", "idempotency_key"))
     layout.check_size(call._payload.decode())
     clock = stores.clock_of(context.store)
     job = NewJob(call._task, call._payload, options, clock, NO_REF, hooks="skip", follows={})
@@ -63,7 +63,7 @@ class Successor:
     """The job that `CurrentJob.continue_with` has named."""
 
     def __init__(self, context: JobContext, task: Definition, call: Any) -> None:
-        job, options = context.job, _options(context, call, ("tx", "replace"))
+        job, options = context.job, _options(context, call, ("tx", "replace", "idempotency_key"))
         if layout.parent_of(job):
             raise InvalidArgument("a child cannot continue, because its parent awaits its result")
         if options.get("unique_until") == "started":

@@ -105,7 +105,7 @@ def _checked(point: Checkpoint, given: Iterable[Child[Any]]) -> list[Call[Any]]:
     for call in calls:
         if not isinstance(call, Call):
             point.fail(f"expected a call such as task.bind(...), not {call!r:.100}")
-        for option in ("tx", "unique_key"):
+        for option in ("tx", "unique_key", "idempotency_key"):
             if call._options.get(option) is not None:
                 point.fail(f"a child cannot use {option}; remove it from the call of {call.name!r}")
         if "shard" in call._options:

@@ -1,0 +1,122 @@
+"""Remember which job a call with an idempotency key has reached.
+
+A key is a record, its *mark*, whose version is that job's ref. It has no owner and is never
+renewed, so it lasts equally long whatever becomes of the job, and workers need not know of it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, cast
+
+from attrs import evolve
+
+from alkstore_core._state import keys
+from alkstore_core._store import requests
+from alkstore_core._store.records import Records, new_id
+from alkstore_core.clock import SystemClock
+from alkstore_core.errors import AlkstoreError, DatabaseError
+from alkstore_core.spi import FollowUp, RecordWrite, Topic
+from alkstore_core.support.durations import round_up
+from alkstore_core.support.failed_writes import not_written
+from alkstore_core.support.stored_names import IDEMPOTENCY_PREFIX, REF_HEADER
+from alkstore_core.tasks._stores import destination
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncGenerator, Collection, Mapping, Sequence
+
+    from alkstore_core.clock import Clock
+    from alkstore_core.queues import Queue
+    from alkstore_core.spi import Session, StoredRecord
+    from alkstore_core.store import Store
+    from alkstore_core.values import EnqueueOpts
+
+DEFAULT_TTL: Final = 7 * 86_400
+_LONGEST_TTL: Final = 1000 * 365 * 86_400
+"""Keeps the time of expiry from overflowing."""
+_TRIES: Final = 3
+
+
+def mark_of(
+    scope: Sequence[str], options: Mapping[str, Any], ref: str, clock: Clock | None
+) -> RecordWrite | None:
+    """Return the record that gives a call's idempotency key to job `ref`, if it has a key.
+
+    Equal keys are the same key only within one `scope`, which starts with the task's name.
+    """
+    if (key := options.get("idempotency_key")) is None:
+        return None
+    ttl = min(round_up(options.get("idempotency_ttl") or DEFAULT_TTL), _LONGEST_TTL)
+    if clock is None or isinstance(clock, SystemClock):
+        ttl += 1  # The engine counts from the beginning of the current second.
+    name = keys.digest(json.dumps([*scope, str(key)]))
+    return RecordWrite(IDEMPOTENCY_PREFIX + name, "null", ref, ttl)
+
+
+async def enqueue_once(
+    store: Store,
+    queue: Queue,
+    payload: object,
+    opts: EnqueueOpts,
+    task: str,
+    options: Mapping[str, Any],
+) -> tuple[str, bool]:
+    """Call `queue.enqueue` with a task's key. Return the job's ref, and whether it existed."""
+    ref, runtime = new_id(), Records(store).runtime
+    opts = evolve(opts, headers={**(opts.headers or {}), REF_HEADER: ref})
+    name, (data,), spec, _ = requests.enqueue(queue, payload, opts, runtime)
+    mark = cast("RecordWrite", mark_of((task,), options, ref, runtime.engine.clock))
+    insert = partial(insert_once, job=FollowUp(name, data, spec), mark=mark)
+    first = await destination.write(store, insert)
+    return first, first != ref
+
+
+async def insert_once(session: Session, job: FollowUp, mark: RecordWrite) -> str:
+    """Insert a job with its mark, unless the key has been used. Return the first call's ref."""
+    async with taking(session, (mark,)) as earlier:
+        if earlier:
+            return earlier[mark.key].version
+        wake = (Topic("queue", job.queue),)
+        await session.insert_jobs(job.queue, (job.payload,), job.spec, wake=wake)
+        return mark.version
+
+
+@contextlib.asynccontextmanager
+async def taking(
+    session: Session, marks: Collection[RecordWrite]
+) -> AsyncGenerator[dict[str, StoredRecord]]:
+    """Store the marks whose keys are free, and provide the earlier marks of the others, by key.
+
+    Take marks before any other lock. One statement adds them in key order, so that concurrent
+    calls cannot deadlock.
+    """
+    try:
+        yield await _take(session, sorted(marks))
+    except Exception:
+        # The application may still commit, and a mark without its job would drop every retry.
+        with contextlib.suppress(AlkstoreError):
+            for mark in marks:
+                await session.delete_record(mark.key, mark.version)
+        raise
+
+
+async def _take(session: Session, marks: list[RecordWrite]) -> dict[str, StoredRecord]:
+    earlier: dict[str, StoredRecord] = {}
+    own = {mark.key: mark.version for mark in marks}
+    for _ in range(_TRIES):
+        # Unlike `add_or_lock_records`, this never renews a record.
+        if await session.add_records(marks) == len(marks):
+            return earlier
+        found = {each.key: each for each in await session.get_records([m.key for m in marks])}
+        earlier |= {key: each for key, each in found.items() if each.version != own[key]}
+        # A mark can expire between the two statements.
+        if not (marks := [mark for mark in marks if mark.key not in found]):
+            return earlier
+    raise not_written(
+        DatabaseError(
+            "another transaction has used this idempotency key since this one took its snapshot; "
+            "retry the transaction"
+        )
+    )

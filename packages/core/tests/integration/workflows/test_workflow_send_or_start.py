@@ -1,0 +1,213 @@
+"""`send` and `ask` on a bound call, and calls that meet a job which is being cancelled."""
+
+import asyncio
+import contextlib
+import threading
+
+import pytest
+from flow_rig import OnMemory, redrive
+from task_rig import OnEveryEngine, running
+
+from alkstore_core import App, Fail, InvalidArgument, ResultUnavailable, current_job
+from alkstore_core._state.flows import inboxes
+from alkstore_core.sql.session import SqlSession
+from alkstore_mem.testing import drain, eager
+
+
+def declare(app, broken=()):
+    """Return a function that binds a counter. It dies of the amounts in `broken`."""
+
+    @app.workflow(name="counter")
+    async def counter(total: int = 0) -> None:
+        job = current_job()
+        for _ in range(2):
+            request_id, amount = await job.receive("add", tuple[str, int])
+            if amount in broken:
+                raise Fail("broken")
+            total += amount
+            job.publish(request_id, total)
+        job.continue_with(counter.bind(total))
+
+    def bind(request=None, key="k", **options):
+        return counter.using(unique_key=key, idempotency_key=request, **options).bind()
+
+    return bind
+
+
+def declare_batch(app):
+    """Return a workflow that takes the messages so far, closes its topic and awaits a signal."""
+
+    @app.workflow(name="batch", keep_result="1h")
+    async def batch() -> list:
+        job, items = current_job(), []
+        with contextlib.suppress(TimeoutError):
+            while True:
+                items.append(await job.receive("in", timeout=0, close=True))
+        if await job.wait_for("end"):
+            raise Fail("broken")
+        return items
+
+    return batch.using(unique_key="k")
+
+
+class TestOnEngines(OnEveryEngine):
+    """Senders beside workers and transactions."""
+
+    async def test_concurrent_requests_count_once(self, app):
+        """Each request is sent twice at once, to a counter that does not exist yet."""
+        bind = declare(app)
+        async with running(app):
+            asks = [bind(n).ask("add", 1, int, timeout=None) for n in range(6)]
+            asks += [asyncio.to_thread(bind(n).ask_sync, "add", 1, int, "1m") for n in range(6)]
+            replies = await asyncio.gather(*asks)
+        assert replies[:6] == replies[6:]
+        assert sorted(replies[:6]) == [1, 2, 3, 4, 5, 6]
+
+    async def test_a_dead_job_keeps_its_state_and_messages(self, app, store, clock, caplog):
+        """A redrive days later handles what was sent meanwhile, and the retry gets its reply."""
+        bind = declare(app, broken := [5])
+        first = await bind().send("add", ("a", 100))
+        second = await bind().send("add", ("b", 5))
+        assert (first.duplicate, second.duplicate) == (False, True)
+        await drain(app, collect_errors=True)
+        await clock.advance(2 * 86_400)
+        await store._runtime.session().prune_records(99)
+        assert await bind().send("add", ("c", 1)) == first
+        with pytest.raises(ResultUnavailable, match=r"is dead.*message is kept"):
+            await bind("d").ask("add", 2)
+        assert caplog.text.count("keeps the messages") == 1
+        broken.clear()
+        await redrive(store, first)
+        await drain(app)
+        assert await bind("d").ask("add", 2) == 108
+
+    async def test_a_closed_topic_sends_to_the_next_job(self, app, store):
+        """A transaction is refused at once and can commit. Another sender waits for the end."""
+        batch = declare_batch(app)
+        first = await batch.bind().send("in", 1)
+        await drain(app)
+        async with store.transaction() as tx:
+            with pytest.raises(TimeoutError, match=r"closed that topic.*retry the transaction"):
+                await batch.using(tx=tx, idempotency_key=2).bind().send("in", 2)
+        sender = asyncio.create_task(batch.using(idempotency_key=2).bind().send("in", 2))
+        with pytest.raises(TimeoutError, match=r"nothing was sent.*within 0.1 s"):
+            await batch.bind().ask("in", 3, timeout=0.1)
+        await first.signal("end")
+        await drain(app)
+        await (second := await sender).signal("end")
+        await drain(app)
+        assert [await first.result(), await second.result()] == [[1], [2]]
+
+    async def test_a_job_that_is_being_cancelled_swallows_nothing_in_silence(self, app, caplog):
+        """A message is refused. A dropped enqueue warns once, and leaves its key for a retry."""
+        started, gate = threading.Event(), threading.Event()
+
+        @app.workflow(name="export")
+        def export() -> None:
+            started.set()
+            gate.wait(30)
+
+        task = export.using(unique_key="k")
+        first = await task.enqueue()
+        async with running(app), contextlib.AsyncExitStack() as stack:
+            stack.callback(gate.set)
+            await asyncio.to_thread(started.wait, 30)
+            await task.enqueue()
+            assert "was dropped" not in caplog.text
+            await first.cancel()
+            for key in (None, "retried"):
+                assert await task.using(idempotency_key=key).enqueue() == first
+                assert caplog.text.count("is being cancelled") == 1
+            with pytest.raises(TimeoutError, match="is being cancelled"):
+                await task.bind().ask("in", timeout=0)
+            gate.set()
+            assert await task.bind().send("in") != first
+        assert await task.using(idempotency_key="retried").enqueue() != first
+
+
+class TestRules(OnMemory):
+    """What does not depend on the engine."""
+
+    async def test_a_key_belongs_to_its_job_and_topic(self, app, clock):
+        """One event reaches two counters. After its TTL it is a new request with a new reply."""
+        bind = declare(app)
+        async with eager(app):
+            await bind("event", "a").send("other")
+            asked = [await bind("event", key).ask("add", ord(key)) for key in "abab"]
+            assert asked == [97, 98, 97, 98]
+            await clock.advance(7 * 86_400)
+            assert await bind("event", "a").ask("add", 3) == 100
+
+    async def test_errors_say_what_became_of_the_message(self, app, clock):
+        """A request times out without a worker, and is repeated after its reply has expired."""
+        bind = declare(app)
+        with pytest.raises(TimeoutError, match="message is kept"):
+            await bind(1).ask("add", 1, timeout=0)
+        await bind(2).send("add", ("id", 1))
+        with pytest.raises(InvalidArgument, match="already used this idempotency_key"):
+            await bind(2).ask("add", 1)
+        await drain(app)
+        await clock.advance(86_400)
+        async with running(app):
+            with pytest.raises((ResultUnavailable), match="was delivered"):
+                await bind(1).ask("add", 1, timeout=1)
+
+    async def test_deleting_a_dead_job_starts_afresh(self, app, store):
+        """Until then, a sender to its closed topic is told so at once."""
+        call = declare_batch(app).bind()
+        await (first := await call.send("in", 1)).signal("end", "die")
+        await drain(app, collect_errors=True)
+        with pytest.raises(TimeoutError, match="redrive or delete it"):
+            await call.send("in", 2)
+        await store.queue("batch").purge_dead(await store.now() + 1)
+        assert not (await call.send("in", 2)).duplicate
+
+    async def test_a_job_that_dies_during_the_call_keeps_its_key(self, app, monkeypatch):
+        """The sender's first read misses the job, as when a successor starts and dies at once."""
+        bind, real = declare(app, [5]), SqlSession.get_records
+        first = await bind().send("add", ("a", 5))
+        await drain(app, collect_errors=True)
+        stale = iter([["none"]])
+        monkeypatch.setattr(SqlSession, "get_records", lambda s, keys: real(s, next(stale, keys)))
+        assert await bind().send("add", ("b", 1)) == first
+
+    async def test_a_full_topic_does_not_use_up_the_key(self, app, monkeypatch):
+        """The retry is delivered once the topic has room."""
+        monkeypatch.setattr(inboxes, "MAX_UNREAD", 1)
+        bind = declare(app)
+        await bind().send("add", ("a", 1))
+        with pytest.raises(InvalidArgument, match="at its limit"):
+            await bind("b").ask("add", 1)
+        await drain(app)
+        async with eager(app):
+            assert await bind("b").ask("add", 1) == 2
+
+    async def test_mistakes_store_nothing(self, app, store):
+        """Each error names what to change."""
+        bind, plain = declare(app), app.task(name="plain")(lambda: None)
+        async with store.transaction() as tx:
+            for call, advice in (
+                (bind(tx=tx), "inside a transaction"),
+                (bind(key=None), "unique_key"),
+                (bind(replace=True), "remove replace"),
+                (bind(unique_until="started"), "remove replace"),
+                (plain.using(unique_key=1).bind(), "@app.workflow"),
+            ):
+                with pytest.raises(InvalidArgument, match=advice):
+                    await call.ask("add", 1)
+        assert not await drain(app)
+
+
+async def test_a_job_that_ends_during_the_call_does_not_get_the_message(
+    postgres_store, monkeypatch
+):
+    """The job is deleted after the sender has read it, and before the sender locks its topic."""
+    bind, real = declare(App(postgres_store)), inboxes.lock_topic
+    first = await bind().enqueue()
+
+    async def lock_late(*arguments):
+        await first.cancel()
+        await real(*arguments)
+
+    monkeypatch.setattr(inboxes, "lock_topic", lock_late)
+    assert await bind().send("add", ("a", 1)) != first
