@@ -31,4 +31,4 @@ def test_a_key_names_one_job(alkstore):
         ("1", "--idempotency-ttl=1d", "needs --idempotency-key"),
         ("1", "--idempotency-key=", "is empty"),
     ):
-        assert advice in alkstore("enqueue", "pay", *arguments, =2).stderr
+        assert advice in alkstore("enqueue", "pay", *arguments).stderr

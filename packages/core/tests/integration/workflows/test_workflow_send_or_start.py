@@ -155,7 +155,7 @@ class TestRules(OnMemory):
     async def test_deleting_a_dead_job_starts_afresh(self, app, store):
         """Until then, a sender to its closed topic is told so at once."""
         call = declare_batch(app).bind()
-        await (first := await call.send("in", 1)).signal("end", "die")
+        await (await call.send("in", 1)).signal("end", "die")
         await drain(app, collect_errors=True)
         with pytest.raises(TimeoutError, match="redrive or delete it"):
             await call.send("in", 2)
