@@ -180,6 +180,7 @@ def _has_own_format(schema: dict[str, Any]) -> bool:
     )
     for each in filter(None, functions):
         function = each["function"] if type(each) is dict else each
+        function = getattr(function, "_sa_original_init", function)  # A table's is wrapped.
         module = getattr(getattr(function, "func", function), "__module__", None)
         if not str(module).startswith(("pydantic.", "sqlmodel.")):  # As for a `Sequence`.
             return True

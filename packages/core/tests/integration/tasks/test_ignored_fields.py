@@ -13,6 +13,8 @@ import pydantic
 import pytest
 from cattrs import override
 from pydantic import AliasChoices, AliasPath, BaseModel, Field
+from sqlalchemy.orm import registry
+from sqlmodel import Field as Column
 from sqlmodel import SQLModel
 from typing_extensions import TypedDict
 
@@ -59,6 +61,14 @@ class Validated:
 
 class Row(SQLModel):
     amount: int
+
+
+class Tables(SQLModel, registry=registry()):
+    pass
+
+
+class TableRow(Tables, table=True):
+    amount: int = Column(primary_key=True)
 
 
 class Typed(TypedDict):
@@ -130,7 +140,7 @@ def warned(caplog, monkeypatch):
 @pytest.mark.parametrize(
     ("kind", "data"),
     [
-        *((kind, OLD) for kind in (Price, Slotted, Validated, Model, Row, Price | None)),
+        *((kind, OLD) for kind in (Price, Slotted, Validated, Model, Row, TableRow, Price | None)),
         *((kind, OLD) for kind in (NewType("Cost", Price), Annotated[Price, ""], Price | Box[int])),
         *((kind[Price], [OLD, OLD]) for kind in (list, frozenset, Sequence, deque)),
         *((kind, {"item": OLD}) for kind in (Box[Price], Holder, dict[str, Price], model(Typed))),

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import logging
 
 import django.db
 import pytest
@@ -127,6 +128,32 @@ async def test_correct_code_does_not_warn(sqlite_store, engine, warned):
     await run(app, order)
     await run(app, threaded)
     assert warned() == []
+
+
+async def test_a_log_handler_may_write(app, engine, warned, monkeypatch):
+    """A workflow logs outside a step, and a handler stores the line. That does not warn."""
+    log, handler = logging.getLogger("shop"), logging.Handler()
+    handler.emit = lambda _: execute(engine)
+    monkeypatch.setattr(log, "handlers", [handler])
+
+    def order() -> None:
+        log.error("no stock")
+        execute(engine, "DELETE FROM ledger")
+
+    await run(app, order)
+    assert warned() == ["DELETE FROM ledger"]
+
+
+async def test_warnings_are_bounded(app, engine, warned, monkeypatch):
+    """A workflow makes more kinds of writes than a process remembers. The rest do not warn."""
+    monkeypatch.setattr(writes, "_MAX_WARNINGS", 1)
+
+    def order() -> None:
+        execute(engine)
+        execute(engine, "DELETE FROM ledger")
+
+    await run(app, order)
+    assert len(warned()) == len(writes._warned) == 1
 
 
 @pytest.mark.parametrize("has_adapter", [True, False])

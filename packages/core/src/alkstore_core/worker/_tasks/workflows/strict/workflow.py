@@ -19,7 +19,11 @@ from alkstore_core.worker._tasks.workflows.strict.guard import Guard
 from alkstore_core.worker._tasks.workflows.strict.items import open_fork
 from alkstore_core.worker._tasks.workflows.strict.replays import CheckedWorkflow
 from alkstore_core.worker._tasks.workflows.strict.saved_steps import SavedSteps
-from alkstore_core.worker._tasks.workflows.strict.writes import warn_of_writes, watch_writes
+from alkstore_core.worker._tasks.workflows.strict.writes import (
+    is_logging,
+    warn_of_writes,
+    watch_writes,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -91,7 +95,9 @@ class StrictWorkflow(CheckedWorkflow):
             self.guard.refuse("every replay would enqueue this again; use job.call or job.step")
 
     def note_statement(self, statement: str) -> None:
-        if not self._may_write and self.guard.is_watching() and (write := write_in(statement)):
+        if self._may_write or not self.guard.is_watching():
+            return
+        if (write := write_in(statement)) and not is_logging():
             self._writes.add(write)
 
     def allow_writes(self) -> None:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import logging
 import sys
+import traceback
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.support.logs import job_event
@@ -15,6 +17,9 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
     from alkstore_core.worker._loop.state import Run
+
+_MAX_WARNINGS: Final = 1024
+"""Each job may write to a table of its own."""
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -30,11 +35,17 @@ def watch_writes() -> None:
             _watch_django()
 
 
+def is_logging() -> bool:
+    """Return whether the caller is a log handler, which may store a workflow's lines in a table."""
+    frames = traceback.walk_stack(inspect.currentframe())
+    return any(frame.f_globals is vars(logging) for frame, _ in frames)
+
+
 def warn_of_writes(run: Run, writes: Iterable[str]) -> None:
     """Log each write of a task once in this process."""
     executor, job = run.route.executor, run.job
     for write in writes:
-        if (executor.task_name, write) not in _warned:
+        if (executor.task_name, write) not in _warned and len(_warned) < _MAX_WARNINGS:
             _warned.add((executor.task_name, write))
             with contextlib.suppress(Exception):  # A broken log handler must not fail the job.
                 _log.warning(
