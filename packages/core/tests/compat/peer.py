@@ -16,7 +16,7 @@ from pathlib import Path
 import attrs
 
 import alkstore_core
-from alkstore_core import AlkstoreError, StopToken, open_store
+from alkstore_core import AlkstoreError, ManualClock, StopToken, open_store
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, Fail, Retry, current_job
 
@@ -43,7 +43,7 @@ class Peer:
         kind = name.split(maxsplit=1)[0]
         app = app or App(self._store)
         workflows = {"strict": self._workflow, "changing": self._changing, "talk": self._talk}
-        if workflow := workflows.get(kind):
+        if workflow := (workflows | {"counter": self._counter}).get(kind):
             return app.workflow(workflow, name=name, keep_result=600)
         function = {"workflow": self._workflow, "forks": self._forks}.get(kind, self._call)
         return app.task(function, name=name, keep_result=600, **OPTIONS.get(kind, {}))
@@ -82,6 +82,12 @@ class Peer:
             job.publish(then, VERSION)
         job.on_cancel(None)
         job.continue_with(self._task(label).bind(label, then))
+
+    async def _counter(self, name: str, total: int) -> None:
+        job = current_job()
+        request_id, amount = await job.receive("add", tuple[str, int])
+        job.publish(request_id, total + amount)
+        job.continue_with(self._task(name).bind(name, total + amount))
 
     async def _good(self, label: str, then: str) -> str:
         job = current_job()
@@ -156,6 +162,16 @@ class Peer:
     async def message(self, name, ref, word):
         """Send a workflow a message. Releases before 0.7 cannot."""
         return await self._task(name).ref(ref).send("words", word)
+
+    async def ask(self, name, amount, key):
+        """Add to a counter, and return its total. Releases before 0.8 cannot."""
+        call = self._task(name).using(unique_key="k", idempotency_key=key).bind(name, 0)
+        return await call.ask("add", amount, int, timeout=30)
+
+    async def use_expired_key(self, name):
+        """Use an idempotency key in 2001, and return if it was free. Releases before 0.8 cannot."""
+        async with open_store(sys.argv[1], clock=ManualClock(10**9)) as store:
+            return not (await App(store).send(name, idempotency_key="k")).duplicate
 
     async def published(self, name, ref, value_name):
         """Wait for a published value. Releases before 0.7 cannot."""

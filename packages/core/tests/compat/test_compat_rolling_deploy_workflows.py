@@ -131,6 +131,25 @@ def test_a_conversation_continues_on_the_other_version(pair, calls, name):
     assert ["got a b c"] == calls.labels()
 
 
+@pytest.mark.parametrize("peers", cases(WITH_CONVERSATIONS), indirect=True)
+def test_idempotency_keys_hold_beside_an_old_worker(peers, calls, name):
+    """A worker of an earlier release runs a job with an idempotency key, and answers `ask`. Its
+    pruning deletes an expired key, but repeats with the live keys still have no effect.
+    """
+    old, current, _ = peers
+    counter, ref = f"counter {name}", current.put(name, "first", idempotency_key="k")
+    old.serve(name, counter)
+    assert old.version() == current.result(name, ref)
+    assert 5 == current.ask(counter, 5, "a")
+    assert current.use_expired_key(f"unserved {name}")
+    old.serve(counter)  # A worker with other tasks prunes at once.
+    until(lambda: current.use_expired_key(f"unserved {name}"))
+    assert [ref, True] == current.enqueue(name, "again", "return", {"idempotency_key": "k"})
+    assert [5, 10] == [current.ask(counter, 5, key) for key in "ab"]
+    old.serve()
+    assert ["first"] == calls.labels()
+
+
 @with_forks
 def test_branches_continue_on_the_other_version(pair, calls, name):
     """A workflow with nested branches alternates between workers of an earlier release and the

@@ -40,6 +40,10 @@ def simulate(*arguments, module="simulator", **environment):
         pytest.param("mem", 8, 5, "--conversations", marks=pytest.mark.slow),
         pytest.param("sqlite", 100, 2, "--conversations", marks=pytest.mark.slow),
         pytest.param("postgres", 110, 2, "--conversations", marks=pytest.mark.slow),
+        *(  # This seed repeats its requests, also to a dead job.
+            pytest.param(engine, 618, 1, "--conversations", marks=pytest.mark.slow)
+            for engine in ("mem", "postgres")
+        ),
         *(
             pytest.param(*seeds, "--conversations", marks=[pytest.mark.slow, pytest.mark.repeat])
             for seeds in [("mem", 13, 67), ("sqlite", 102, 6), ("postgres", 112, 6)]
@@ -80,9 +84,10 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
 def test_planted_bugs_are_caught():
     """Bugs are planted that lose, repeat or reorder messages, show an older value, miss a job in a
     hand-over, get a clean-up wrong or start it at the wrong time, let a chain outlive its cancel,
-    or reorder a group. For each, a seed fails with the bug and not without it.
+    reorder a group, give a repeated request another job, or replace a dead job. For each, a seed
+    fails with the bug and not without it.
     """
-    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 23
+    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 25
 
 
 @pytest.mark.parametrize("takes", [2.5, 7])

@@ -91,6 +91,16 @@ async def conversations() -> None:
         assert_type(ref.get_sync("a", int), int)
 
 
+async def requests() -> None:
+    """`send` returns the task's ref, and `ask` the type that the caller names."""
+    call = book_trip.using(unique_key="k", idempotency_key=7, idempotency_ttl="1d").bind(1)
+    assert_type(await (await call.send("a", 1)).result(), str)
+    assert_type(call.send_sync("a", 1).result_sync(), str)
+    assert_type(await call.ask("a", 1, list[int], timeout="1m"), list[int])
+    assert_type(call.ask_sync("a", 1, int, timeout=5), int)
+    book_trip.using(idempotency_key=1.5)  # type: ignore[arg-type]
+
+
 def rejected() -> None:
     """Arguments are checked against the function."""
     job = current_job()

@@ -61,7 +61,7 @@ def test_app_works_under_the_test_runner_and_leaves_no_file(run, tmp_path):
     under `django test --parallel`. No database file is left behind, because the App uses only
     Django's test database.
     """
-    assert "Ran 24 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
+    assert "Ran 26 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
     assert [] == list(tmp_path.iterdir())
 
 
@@ -73,7 +73,7 @@ def test_runner_can_drop_a_database_that_a_store_has_used(run):
     those tests open an alkstore store. The store's connections do not prevent Django from dropping
     its test database at the end.
     """
-    assert "Ran 12 tests" in run("django", "test", "shop.app_cases.RolledBack")
+    assert "Ran 13 tests" in run("django", "test", "shop.app_cases.RolledBack")
 
 
 @pytest.mark.repeat_on("sqlite")
@@ -101,7 +101,7 @@ def test_eager_setting_runs_jobs_as_they_are_enqueued(run):
     """With the Django setting `EAGER`, the jobs of the App's tasks and of `django.tasks` run as
     soon as they are enqueued.
     """
-    assert "Ran 23 tests" in run("django", "test", "shop.eager_cases")
+    assert "Ran 25 tests" in run("django", "test", "shop.eager_cases")
 
 
 @pytest.mark.repeat  # `django6` runs it on SQLite.

@@ -64,7 +64,7 @@ def test_shards_work_under_the_test_runner_and_leave_no_file(run, tmp_path):
     """A Django project with shards passes its tests in `regions/cases.py`. The tests and migrations
     use only the test databases, so no database file is left behind.
     """
-    assert "Ran 23 tests" in run("django", "test", "regions.cases")
+    assert "Ran 26 tests" in run("django", "test", "regions.cases")
     assert [] == list(tmp_path.iterdir())
 
 

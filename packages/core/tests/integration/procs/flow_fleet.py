@@ -85,9 +85,11 @@ def _plain_order(number: int) -> None:
 async def _collect(number: int) -> None:
     job = current_job()
     for n in range(50):
-        if (entry := await job.receive("entries", str)) == "end":
+        request_id, entry = await job.receive("entries", tuple[str, str])
+        if entry == "end":
             return
         await job.transaction(f"book {n}", job.store.transaction, _book, number, entry)
+        job.publish(request_id, entry)
     job.continue_with(_collect.bind(number))
 
 
@@ -95,9 +97,11 @@ async def _collect(number: int) -> None:
 def _plain_collect(number: int) -> None:
     job = current_job()
     for n in range(50):
-        if (entry := job.receive_sync("entries", str)) == "end":
+        request_id, entry = job.receive_sync("entries", tuple[str, str])
+        if entry == "end":
             return
         job.transaction_sync(f"book {n}", _engine().begin, _book_sync, number, entry)
+        job.publish(request_id, entry)
     job.continue_with(_plain_collect.bind(number))
 
 

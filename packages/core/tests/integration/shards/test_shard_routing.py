@@ -190,15 +190,16 @@ async def test_what_a_job_enqueues_stays_in_its_shard(caplog):
     await app.close()
 
 
-async def test_keys_and_schedules_belong_to_a_shard():
-    """The same unique key is used in two shards, and each shard gets its own job. A schedule that
+@pytest.mark.parametrize("key", ["unique_key", "idempotency_key"])
+async def test_keys_and_schedules_belong_to_a_shard(key):
+    """The same key is used in two shards, and each shard gets its own job. A schedule that
     is saved in a shard runs in that shard. A periodic task runs only in the main store.
     """
     clock = ManualClock()
     app, where = sharded({name: MemStore(clock=clock) for name in NAMES})
     ticks = []
     app.task(lambda: ticks.append(current_job().shard), name="tick", every=60)
-    refs = [await where.using(shard=s, unique_key="k").enqueue() for s in ("eu", "us", "eu")]
+    refs = [await where.using(shard=s, **{key: "k"}).enqueue() for s in ("eu", "us", "eu")]
     assert [ref.duplicate for ref in refs] == [False, False, True]
     assert refs[2] == refs[0]
     await assert_enqueued(where.using(shard="us"), count=1)

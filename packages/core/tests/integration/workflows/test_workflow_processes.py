@@ -5,6 +5,7 @@ import contextlib
 import signal
 import statistics
 from collections import defaultdict
+from functools import partial
 from random import Random
 
 import pytest
@@ -82,42 +83,50 @@ class _RollbackError(Exception):
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("messages", [500, pytest.param(5000, marks=pytest.mark.repeat)])
 async def test_messages_are_handled_once_and_in_order_under_kills(fleet, monkeypatch, messages):  # noqa: F811
-    """Ten senders send messages in their own transactions, and roll some back, to workflows that
-    continue in a new job after every 50. While worker processes are killed, every accepted message
-    is handled exactly once, in its sender's order.
+    """Ten senders make every request twice, to workflows that the first message starts and that
+    continue in a new job after every 50. They `ask`, or `send` in their own transactions and roll
+    some back. While worker processes are killed, every request is handled exactly once, in its
+    sender's order.
     """
     random, accepted = Random(50), defaultdict(list)
     monkeypatch.setenv("FLOW_LEASE", "2")
     async with fleet.store.transaction() as tx:
         await tx.connection.execute(text("CREATE TABLE ledger (number INT, entry TEXT, id SERIAL)"))
-    tasks = [fleet.task(name, lambda number: number) for name in ("collect", "plain_collect")] * 2
-    refs = [await task.using(unique_key=n).enqueue(n) for n, task in enumerate(tasks)]
+    declare = partial(fleet.app.workflow, max_attempts=999, backoff=0, visibility_timeout=2)
+    tasks = [declare(lambda number: number, name=name) for name in ("collect", "plain_collect")] * 2
     await fleet.grow(2)
+
+    def call(number, entry, tx=None):
+        return tasks[number].using(unique_key=number, idempotency_key=entry, tx=tx).bind(number)
 
     async def send(number, entry, *, commits=True):
         with contextlib.suppress(_RollbackError):
             async with fleet.store.transaction() as tx:
-                while not await refs[number].send("entries", entry, tx=tx):
-                    refs[number] = await tasks[number].using(tx=tx).find(number)
-                    assert refs[number] is not None
+                value = entry if commits else f"{entry} rolled back"
+                await call(number, entry, tx).send("entries", ("latest", value))
                 if not commits:
                     raise _RollbackError
+
+    async def ask(number, entry):
+        assert await call(number, entry).ask("entries", entry, str, timeout=120) == entry
 
     async def send_all(sender):
         for n in range(messages // 10):
             number, entry = random.randrange(len(tasks)), f"{sender} {n}"
             if n % 10 == sender:
-                await send(number, f"{entry} rolled back", commits=False)
-            await send(number, entry)
+                await send(number, entry, commits=False)
+            request = ask if n % 25 == 2 * sender else send
+            await asyncio.gather(request(number, entry), request(number, entry))
             accepted[number, sender].append(entry)
 
     async def is_idle():
         return not await fleet.store.queues()
 
     await asyncio.gather(_kill_busy_workers(fleet, messages, random), *map(send_all, range(10)))
-    for number in range(len(tasks)):
-        await send(number, "end")
+    await asyncio.gather(*(send(number, "end") for number in range(len(tasks))))
     await fleet.wait(is_idle)
+    await asyncio.gather(*(send(number, "end") for number in range(len(tasks))))
+    assert await is_idle()
     handled = defaultdict(list)
     async with fleet.store.transaction() as tx:
         rows = await tx.connection.execute(text("SELECT number, entry FROM ledger ORDER BY id"))

@@ -83,7 +83,8 @@ def _stored(history, records, prefix, *, signals=False):
             and isinstance(v := json.loads(row["value"]), dict)
             and (v.get("kind") == "signal") == signals
         ):
-            yield talk, v
+            is_request = isinstance(v.get("value"), list) and len(v["value"]) == 2
+            yield talk, (v | {"value": v["value"][1]} if is_request else v)
 
 
 def _set_aside(history, records):

@@ -44,8 +44,20 @@ class _Generator:
             "latency": self._latency,
             "client_latency": rng.choice([0.001, 0.01, 0.05]),
             **self._some(keeps=0.3),
-            "events": events,
+            "events": [self._keyed(e, talk) for e in events] if rng.random() < 0.4 else events,
         }
+
+    def _keyed(self, event, talk):
+        """Give each `begin` an idempotency key, and turn some sends into `Call.send` or `ask`."""
+        rng = self._rng
+        unknown = rng.choice([{}, {}, {"unknown": "before"}, {"unknown": "after"}])
+        if event["do"] == "begin":
+            return event | unknown | {"keyed": True}
+        needs_ref = "is_task" in talk or event.keys() & {"mistyped", "chain"}
+        if event["do"] != "send" or needs_ref or rng.random() < 0.3:
+            return event
+        repeat = {"do": "send_or_start", "again": rng.choice([0, 0, 1, 5])}
+        return event | unknown | repeat | self._some(asks=0.3)
 
     def _talking(self):
         """Return a long workflow that mostly receives, and its events."""

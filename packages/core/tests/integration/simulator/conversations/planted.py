@@ -16,6 +16,7 @@ from alkstore_core._state.flows.lookahead import Lookahead
 from alkstore_core._state.flows.unread import report_signals
 from alkstore_core._state.unique import find_holder
 from alkstore_core.tasks._refs.chains import Chain
+from alkstore_core.tasks._refs.keyed_messages import KeyedMessage
 from alkstore_core.worker._tasks.admission.clean_up_gate import CleanUpGate
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.receivers import Receivers
@@ -29,6 +30,9 @@ from simulator.simulation import simulate
 
 from .generating import generate_conversations
 
+_REPLACE_DEAD_JOB = """is None or (
+    job.standing(0) == "dead" and await session.delete_record(new.key_record, ref)
+):"""
 BUGS = [
     # A message overwrites the one before it.
     ("lost message", 16, add_message, "{position.number:019d}-{position.offset}", "0-0"),
@@ -56,11 +60,15 @@ BUGS = [
     ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
     ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None or", ""),
     ("chain cancel", 58, Chain._cancel, "return latest.goes_on", "return False"),
-    ("stale cancel", 80, redrive, "in request_keys(job)", "in ()"),
-    ("chain status", 0, Chain._status, "status.finished and latest.goes_on", "False"),
+    ("stale cancel", 164, redrive, "in request_keys(job)", "in ()"),
+    ("chain status", 66, Chain._status, "status.finished and latest.goes_on", "False"),
     ("unread signal", 75, report_signals, "in ended", "in ()"),
     # A wait in the worker takes a message of another topic.
     ("lost message", 8, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
+    # A key names the job that its message would have started, and not the one that it reached.
+    ("repeated request", 618, KeyedMessage.write, "delivery.ref != new.ref", "False"),
+    # A message takes the unique key from a dead job, as an enqueue does.
+    ("replaced state", 618, KeyedMessage._deliver, "is None:", _REPLACE_DEAD_JOB),
     # An acknowledgement releases the last job that the worker has read ahead.
     ("group order", 12, Lookahead.with_next, "in line if", "in line[::-1] if"),
 ]

@@ -79,6 +79,7 @@ class Talk(Job):
     """When its last redrive began."""
     overrun: set[int] = field(default_factory=set)
     retried: set[int] = field(default_factory=set)
+    replied: set[int] = field(default_factory=set)
 
     def __str__(self):
         return f"job {self.key}.{self.number}"
@@ -92,6 +93,11 @@ class Talk(Job):
 def talk_of(history, ref, key, number=0):
     """Return a job's entry in the history, which is added if it is new."""
     return history.jobs.setdefault(ref, Talk(ref, key, TALK, number=number))
+
+
+def unique_key(chain):
+    """Return the key that a chain shares with those that messages start after its end."""
+    return chain.partition("+")[0]
 
 
 def chain_of(history, key):
@@ -208,13 +214,17 @@ class Interpreter:
             self._world.reach("receive", self._run)
         options = {"timeout": node.get("timeout"), "close": {"close", "timeout"} <= node.keys()}
         try:
-            message = await self._call("receive", topic, int, **options)
+            message = await self._call("receive", topic, int | tuple[str, int], **options)
         except TimeoutError:
             entry.has_timed_out = True
             if node.get("raises") and not talk.redrives:
                 raise
             self._timeouts.append((self._paths[node["name"]], lane, entry))
             message = None
+        if isinstance(message, tuple):
+            request_id, message = message
+            self._job.publish(request_id, -message)
+            talk.replied.add(message)
         if entry.ended is None:
             self._note(f"receives {message} on {topic} at {at}")
             entry.ended, entry.message = history.now(), message

@@ -14,13 +14,13 @@ from alkstore_core.support.stored_names import REF_HEADER
 from alkstore_core.worker import ResultUnavailable
 from simulator.check_stored_names import check_record_keys
 from simulator.ending import check_leftovers, read_outcomes
-from simulator.events import Events
 from simulator.loop import outside
 
 from .check_cancels import check_cancels
 from .checks import Message, check_conversations, is_in_inbox, note_settled_values
 from .generating import TALK
-from .program import CLEAN_UP, chain_of, function, successors, talk_of
+from .program import CLEAN_UP, chain_of, function, successors, talk_of, unique_key
+from .repeating import RepeatingEvents
 
 STALL_S = 90
 """How long the jobs may go without a run, once the faults are over."""
@@ -41,6 +41,7 @@ async def run_conversations(world, cleans_up):
     for event in world.scenario.get("events", []):
         await events.apply(event)
     await events.finish()
+    await events.repeat_requests()
     history.ended = history.now()
     await asyncio.gather(reader, *world.waiters, *(worker.stop() for worker in world.workers))
     if history.violations:
@@ -51,6 +52,7 @@ async def run_conversations(world, cleans_up):
         if talk.is_deleted and talk.state == "unknown":  # `Queue.cancel` stores no status.
             talk.state = "cancelled"
         await events.read_values(talk)
+    await events.check_replies()
     records, clean_ups = await world.stored_rows("records"), world.clean_ups
     history.violations += check_conversations(history, events.sent, clean_ups.values(), records)
     history.violations += check_cancels(history, clean_ups, events.cancels)
@@ -59,7 +61,7 @@ async def run_conversations(world, cleans_up):
         await check_leftovers(world)
 
 
-class _Events(Events):
+class _Events(RepeatingEvents):
     def __init__(self, world):
         super().__init__(world)
         self.sent = []
@@ -120,7 +122,7 @@ class _Events(Events):
         history, key = self._history, run.job.key
         for _ in range(100):
             began = history.now()
-            found = await self._world.client.tasks[TALK].find(key)
+            found = await self._world.client.tasks[TALK].find(unique_key(key))
             if found is None and (live := await self._live_since(key, began)):
                 history.violate("find", f"find returned None, but {live} is live")
             if found is None or found.id != run.job.id:
@@ -175,8 +177,16 @@ class _Events(Events):
     async def begin(self, event):
         key, ancestors = event["job"], event.get("ancestors")
         name, args = ("parent", (key, ancestors)) if ancestors else (TALK, (key,))
-        task = self._world.client.tasks[name].using(unique_key=key)
-        ref = (await self.request(f"enqueue {name} {key}", lambda: task.enqueue(*args))).answer
+        text, options = f"enqueue {name} {key}", {"unique_key": key}
+
+        def enqueue(client, tx=None):
+            return client.tasks[name].using(tx=tx, **options).enqueue(*args)
+
+        if event.get("keyed"):
+            options["idempotency_key"] = key
+            ref = await self.keyed_request(text, enqueue, event)
+        else:
+            ref = (await self.request(text, lambda: enqueue(self._world.client))).answer
         if name == TALK:
             talk_of(self._history, ref.id, key)
         else:
@@ -245,6 +255,7 @@ class _Events(Events):
         for _ in range(100 if is_failing else 0):
             await self.redrive({})
             await asyncio.sleep(0.01)
+        await self.repeat_requests(event["job"])
 
     async def _cancel_job(self, event):
         history, key, how = self._history, event["job"], event["how"]
@@ -269,12 +280,14 @@ class _Events(Events):
         for talk, row in (await self._talks("dead_jobs")).items():
             if not any(text in row["last_error"] for text in ("scripted", "arrived in time")):
                 self._history.violate("death", f"{talk} is dead of {row['last_error']}")
+            await self.repeat_requests(talk.key)
             talk.redrives.append(math.inf)
             done = await self.request(
                 f"redrive {talk}", functools.partial(queue.redrive, row["id"])
             )
             talk.redrives[-1] = done.ended
             talk.revived = done.began if done.answer else talk.revived
+            await self.repeat_requests(talk.key)
 
     async def discard(self, _event):
         for talk in await self._talks():

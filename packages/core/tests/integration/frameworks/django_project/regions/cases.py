@@ -1,5 +1,8 @@
 """Shards under Django's test runner."""
 
+from asyncio import CancelledError
+from unittest import mock
+
 import pytest
 from asgiref.sync import async_to_sync
 from django.core import checks
@@ -11,6 +14,7 @@ from alkstore_core import InvalidArgument, ManualClock
 from alkstore_core.django import app
 from alkstore_core.django._settings import database_url
 from alkstore_core.sync import SyncStore
+from alkstore_core.tasks._enqueuing import idempotency
 from alkstore_mem import MemStore
 from alkstore_mem.testing import assert_enqueued, drain
 from regions.models import sales
@@ -20,6 +24,12 @@ from regions.tasks import describe, once_in_default, publish, sell, spread, wher
 def shard_of(ref):
     """Return the prefix of a job's id."""
     return ref.id.rpartition("-")[0]
+
+
+@async_to_sync
+async def keyed_view(**options):
+    """Enqueue with an idempotency key on a shard's connection."""
+    return await where.using(tx=connections["eu"], idempotency_key="k", **options).enqueue()
 
 
 class Cases:
@@ -91,6 +101,15 @@ class Cases:
             assert_enqueued(where.using(shard="eu"), count=2)
             transaction.set_rollback(True, using="eu")
         assert [] == drain(app)
+
+    def test_async_idempotency_key(self):
+        """In async code with `tx=`, a key commits or rolls back with its job in the shard."""
+        for commits in False, True:
+            with transaction.atomic(using="eu"):
+                assert not (ref := keyed_view()).duplicate
+                transaction.set_rollback(not commits, using="eu")
+        assert ref == keyed_view()
+        assert_enqueued(where.using(shard="eu"), count=1)
 
     def test_jobs(self):
         """Inside a job, `once`, `transaction`, `app.store` and new jobs use that job's shard."""
@@ -174,6 +193,18 @@ class RolledBack(Cases, TestCase):
 
 class Committed(Cases, TransactionTestCase):
     """The tables are flushed after each test."""
+
+    def test_async_idempotency_key_in_autocommit(self):
+        """Without `atomic`, a call that is interrupted before its job's insert stores no key."""
+        take = idempotency._take
+
+        async def interrupted(*args):
+            await take(*args)
+            raise CancelledError  # Unlike an error, this leaves the key to the rollback.
+
+        with mock.patch.object(idempotency, "_take", interrupted), pytest.raises(CancelledError):
+            keyed_view(unique_key="u")  # With one key, Postgres needs only one statement.
+        assert not keyed_view().duplicate
 
 
 class OnlyDefault(TestCase):

@@ -7,7 +7,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import IntegrityError, connection, transaction
 from django.test import TestCase, TransactionTestCase
 
-from alkstore_core import DatabaseError, ManualClock, current_job
+from alkstore_core import DatabaseError, InvalidArgument, ManualClock, current_job
 from alkstore_core.django import app
 from alkstore_core.sync import SyncStore
 from alkstore_mem import MemStore
@@ -35,12 +35,14 @@ class Cases:
         assert [] == app.schedules_sync()
 
     def test_atomic(self):
-        """A job and its unique key roll back with the enclosing `atomic` block."""
-        unique = write.using(unique_key="k")
+        """A job and its keys roll back with the enclosing `atomic` block."""
+        unique = write.using(unique_key="k", idempotency_key="i")
         with transaction.atomic():
             assert "pending" == unique.enqueue_sync("a").status_sync().state
             transaction.set_rollback(True)
         assert [False, True] == [unique.enqueue_sync(text).duplicate for text in "bc"]
+        assert write.using(unique_key="k").enqueue_sync("d").duplicate
+        assert write.using(idempotency_key="i").enqueue_sync("e").duplicate
         assert_enqueued(write, count=1)
         assert_enqueued(write, {"text": "b"})
 
@@ -67,6 +69,12 @@ class Cases:
         assert diary.find_sync("k").cancel_sync()
         drain(app)
         assert ["a", "b", "closed"] == notes()
+
+    def test_ask_in_atomic(self):
+        """`ask_sync` in `atomic` raises at once, and starts no job."""
+        with transaction.atomic(), pytest.raises(InvalidArgument, match="inside a transaction"):
+            diary.using(unique_key="k").bind(0).ask_sync("entries", "a", str, timeout=5)
+        assert_enqueued(diary, count=0)
 
     async def test_async(self):
         """`enqueue`, `assert_enqueued` and `drain` can be awaited in an async test, where

@@ -44,6 +44,15 @@ def book() -> None:
     current_job().step_sync("step", lambda: Note.objects.create(text="step").id)
 
 
+@app.workflow
+def counter(total: int) -> None:
+    """Answer one request, and continue."""
+    job = current_job()
+    request_id, amount = job.receive_sync("add", tuple[str, int])
+    job.publish(request_id, total + amount)
+    job.continue_with(counter.bind(total + amount))
+
+
 request = threading.local()
 imported = contextvars.ContextVar("imported")
 imported.set("by the module")
@@ -118,6 +127,12 @@ class Cases:
             assert ask.enqueue_sync("tea").result_sync() == "TEA"
             transaction.set_rollback(True)
         assert notes() == []
+
+    @eagerly
+    def test_ask(self):
+        """With `EAGER`, `ask_sync` gets its reply, and a repeat gets the same one."""
+        calls = [counter.using(unique_key="k", idempotency_key=key).bind(0) for key in "aba"]
+        assert [call.ask_sync("add", 5, int, timeout=5) for call in calls] == [5, 10, 5]
 
     @eagerly
     def test_exception(self):
