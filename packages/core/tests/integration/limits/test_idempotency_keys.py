@@ -26,6 +26,10 @@ from alkstore_mem.testing import drain, eager
 WEEK = 7 * 86_400
 
 
+class Interrupt(BaseException):
+    """Like `KeyboardInterrupt`, which would stop the event loop."""
+
+
 def declare(app, name="pay"):
     """Return a task, and the list of the arguments that it has run with."""
     paid = []
@@ -93,7 +97,9 @@ class TestRepeats(OnEveryEngine):
         first = await asyncio.to_thread(pay.using(idempotency_key=0).enqueue_sync, 1)
         assert await App(store).send("pay", {"event": 1}, idempotency_key="0") == first
         assert await pay.using(idempotency_key=0, group="g").enqueue(1) == first
-        assert not (await other.using(idempotency_key=0).enqueue(1)).duplicate
+        grouped = await other.using(idempotency_key=0, group="g").enqueue(2)
+        await drain(app)
+        assert await grouped.result(0) == 2
 
 
 class TestOtherFeatures(OnMemory):
@@ -167,6 +173,14 @@ class TestOtherFeatures(OnMemory):
                 await call.enqueue()
 
 
+def test_a_synchronous_application_uses_its_keys(path):
+    """On SQLite, other calls of `enqueue_sync` insert their job directly."""
+    task = declare(app := App(f"sqlite:///{path}"))[0].using(idempotency_key="k")
+    duplicates = [task.enqueue_sync(1).duplicate for _ in range(3)]
+    app.close_sync()
+    assert duplicates == [False, True, True]
+
+
 async def test_rounding_never_shortens_the_ttl():
     """With the real clock, the key lasts beyond the second in which its TTL ends."""
     async with open_store("mem:") as store:
@@ -176,7 +190,7 @@ async def test_rounding_never_shortens_the_ttl():
     assert mark.expires_at > before + 60
 
 
-@pytest.mark.parametrize("fault", ["error", "cancel", "cancel a batch"])
+@pytest.mark.parametrize("fault", ["error", "exit", "cancel", "cancel a batch"])
 async def test_a_key_never_commits_without_its_job(sqlite_store, path, monkeypatch, fault):
     """A call fails between its key and its job, and the caller commits. A retry pays once."""
     pay, paid = declare(app := App(sqlite_store))
@@ -190,6 +204,8 @@ async def test_a_key_never_commits_without_its_job(sqlite_store, path, monkeypat
         added = await real(session, writes)
         if fault == "error":
             raise DatabaseError("the disk is full")
+        if fault == "exit":
+            raise Interrupt
         caller.cancel()
         await asyncio.sleep(0)
         return added
@@ -198,7 +214,7 @@ async def test_a_key_never_commits_without_its_job(sqlite_store, path, monkeypat
         call = task.using(tx=tx).bind(1)
         with (
             monkeypatch.context() as patch,
-            contextlib.suppress(DatabaseError, asyncio.CancelledError),
+            contextlib.suppress(DatabaseError, Interrupt, asyncio.CancelledError),
         ):
             patch.setattr(SqlSession, "add_records", add_and_fail)
             caller = asyncio.create_task(

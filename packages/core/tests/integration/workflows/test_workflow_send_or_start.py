@@ -2,11 +2,13 @@
 
 import asyncio
 import contextlib
+import sqlite3
 import threading
 
 import pytest
-from flow_rig import OnMemory, redrive
+from flow_rig import OnMemory, error_of, redrive
 from task_rig import OnEveryEngine, running
+from waiting import until
 
 from alkstore_core import App, Fail, InvalidArgument, ResultUnavailable, current_job
 from alkstore_core._state.flows import inboxes
@@ -182,6 +184,41 @@ class TestRules(OnMemory):
         async with eager(app):
             assert await bind("b").ask("add", 1) == 2
 
+    async def test_duplicate_tells_a_repeat_from_a_new_message(self, app):
+        """With an idempotency key, a new message for an existing job is no duplicate."""
+        bind = declare(app)
+        assert [(await bind(n).send("in")).duplicate for n in (1, 2, 2)] == [False, False, True]
+
+    async def test_each_expired_job_keeps_its_key_with_a_warning(self, app, clock, caplog):
+        """No worker has moved the jobs to the dead letters yet."""
+        bind = declare(app)
+        firsts = [await bind(key=key, expires=5).send("in") for key in "ab"]
+        await clock.advance(9)
+        assert [await bind(key=key).send("in") for key in "abab"] == firsts * 2
+        assert caplog.text.count("keeps the messages") == 2
+
+    async def test_ask_fails_in_a_workflows_transaction(self, app, store):
+        """It fails even without `tx=`."""
+        bind = declare(app)
+
+        async def ask(_):
+            await bind().ask("add", 1)
+
+        @app.workflow(max_attempts=1)
+        async def transfer():
+            await current_job().transaction("ask", store.transaction, ask)
+
+        ref = await transfer.enqueue()
+        await drain(app, collect_errors=True)
+        assert "inside a transaction" in await error_of(store, ref)
+
+    async def test_a_forgotten_await_is_logged(self, app, caplog):
+        """The error names the method."""
+        call = declare(app)()
+        for name in ("send", "ask"):
+            getattr(call, name)("in").close()
+            assert f"{name}() was never awaited" in caplog.text
+
     async def test_mistakes_store_nothing(self, app, store):
         """Each error names what to change."""
         bind, plain = declare(app), app.task(name="plain")(lambda: None)
@@ -211,3 +248,56 @@ async def test_a_job_that_ends_during_the_call_does_not_get_the_message(
 
     monkeypatch.setattr(inboxes, "lock_topic", lock_late)
     assert await bind().send("add", ("a", 1)) != first
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+async def test_a_refused_sender_lets_the_job_close_its_topic(store, clock):
+    """The job is overdue, and can end while the sender's transaction is still open."""
+    app = App(store)
+
+    @app.workflow(keep_result=60)
+    async def idle() -> None:
+        with contextlib.suppress(TimeoutError):
+            await current_job().receive("in", timeout=5, close=True)
+
+    ref = await idle.using(unique_key="k").enqueue()
+    await drain(app)
+    await clock.advance(9)
+    async with store.transaction() as tx:
+        with pytest.raises(TimeoutError, match="retry the transaction"):
+            await idle.using(unique_key="k", tx=tx).bind().send("in")
+        await drain(app)
+        assert (await ref.status()).state == "succeeded"
+
+
+async def test_a_waiting_repeat_does_not_deadlock(postgres_store, sql):
+    """A transaction has the topic, and then sends the message for which another is waiting."""
+    bind = declare(App(postgres_store))
+    await bind().enqueue()
+
+    async def repeat():
+        async with postgres_store.transaction() as other:
+            return await bind(2, tx=other).send("in")
+
+    async with postgres_store.transaction() as tx:
+        await bind(1, tx=tx).send("in")
+        waiting = asyncio.create_task(repeat())
+        await until(lambda: sql.fetchval("SELECT count(*) FROM pg_locks WHERE NOT granted"))
+        assert not (await bind(2, tx=tx).send("in")).duplicate
+    assert (await waiting).duplicate
+
+
+async def test_a_deferred_transaction_takes_the_write_lock_first(sqlite_store, path, monkeypatch):
+    """No other connection can commit after the sender's first read, which would fail its write."""
+    bind, real = declare(App(sqlite_store)), SqlSession.get_records
+
+    async def read(session, keys):
+        with pytest.raises(sqlite3.OperationalError, match="locked"):
+            other.execute("BEGIN IMMEDIATE")
+        return await real(session, keys)
+
+    monkeypatch.setattr(SqlSession, "get_records", read)
+    tx, other = sqlite3.connect(path), sqlite3.connect(path, timeout=0)
+    with contextlib.closing(tx), contextlib.closing(other):
+        tx.execute("BEGIN")
+        assert not (await bind(tx=tx).send("in")).duplicate

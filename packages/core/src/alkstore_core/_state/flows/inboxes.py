@@ -75,12 +75,9 @@ async def add_message(
     `job` has the inbox now. It is `None` if the chain continues too quickly to be read.
     """
     head, prefix = _head(inbox, topic), messages_prefix(inbox, topic)
-    ref = ref_of(job) if job else inbox
-    closed, wait = closed_key(ref, topic), layout.wait(ref)
-    read = {each.key: each for each in await session.get_records((head.key, closed, wait))}
-    if job and closed in read and await _is_closed(session, read[closed]):
-        return "refused"
-    if job and wait in read and await _is_overdue(session, job, topic, read[wait]):
+    wanted = (head.key, *(_closing_keys(job, topic) if job else ()))
+    read = {each.key: each for each in await session.get_records(wanted)}
+    if job and await _refuses(session, job, topic, read):
         return "refused"
     if (position := await _advance(session, read[head.key], prefix, len(text.encode()))) is None:
         return "full"
@@ -104,6 +101,23 @@ async def lock_if_empty(session: Session, inbox: str, topic: str) -> bool:
     # A sender with an older snapshot cannot see that the topic is closed, so it must conflict.
     await session.put_records((head,))
     return True
+
+
+async def refuses(session: Session, job: Job, topic: str) -> bool:
+    """Return whether a job has closed a topic or is about to, without taking a lock."""
+    read = {each.key: each for each in await session.get_records(_closing_keys(job, topic))}
+    return await _refuses(session, job, topic, read)
+
+
+def _closing_keys(job: Job, topic: str) -> tuple[str, str]:
+    return closed_key(ref_of(job), topic), layout.wait(ref_of(job))
+
+
+async def _refuses(session: Session, job: Job, topic: str, read: dict[str, StoredRecord]) -> bool:
+    closed, wait = _closing_keys(job, topic)
+    if closed in read and await _is_closed(session, read[closed]):
+        return True
+    return wait in read and await _is_overdue(session, job, topic, read[wait])
 
 
 async def _is_closed(session: Session, mark: StoredRecord) -> bool:

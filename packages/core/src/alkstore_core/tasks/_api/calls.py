@@ -108,6 +108,7 @@ class Call(Child[R_co]):
                 refs.append(await stores.in_tx(target, job.write))
         return self._ref(job, refs[-1], source)
 
+    @log_if_dropped
     async def send(self, topic: str, value: object = None) -> TaskRef[R_co]:
         """Send a message to the job with this call's `unique_key`, or start that job with it.
 
@@ -117,7 +118,8 @@ class Call(Child[R_co]):
         With an `idempotency_key`, a repeat for the same unique key and topic sends nothing.
 
         Returns:
-            The job that has got the message. `duplicate` is false if this call has started it.
+            The job that has got the message. With an `idempotency_key`, `duplicate` says that
+            the message was a repeat, and otherwise that the job existed.
 
         Raises:
             TimeoutError: Nothing was sent, because such a job has not ended within 30 seconds. A
@@ -138,6 +140,7 @@ class Call(Child[R_co]):
     async def ask(
         self, topic: str, value: object = None, kind: Any = ..., timeout: Timeout = 10
     ) -> Any: ...
+    @log_if_dropped
     async def ask(
         self, topic: str, value: object = None, kind: Any = Any, timeout: Timeout = 10
     ) -> Any:

@@ -1,11 +1,12 @@
 """Remember which job a call with an idempotency key has reached.
 
-A key is a record, its *mark*, whose version is that job's ref. It has no owner and is never
+A key is a record, its *mark*, whose version is a job's ref. It has no owner and is never
 renewed, so it lasts equally long whatever becomes of the job, and workers need not know of it.
 """
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import json
 from functools import partial
@@ -89,12 +90,13 @@ async def taking(
 ) -> AsyncGenerator[dict[str, StoredRecord]]:
     """Store the marks whose keys are free, and provide the earlier marks of the others, by key.
 
-    Take marks before any other lock. One statement adds them in key order, so that concurrent
-    calls cannot deadlock.
+    One statement adds them in key order, so that concurrent calls cannot deadlock.
     """
     try:
         yield await _take(session, sorted(marks))
-    except Exception:
+    except (asyncio.CancelledError, GeneratorExit):
+        raise  # This ends the transaction; see `destination.write_all_or_nothing`.
+    except BaseException:
         # The application may still commit, and a mark without its job would drop every retry.
         with contextlib.suppress(AlkstoreError):
             for mark in marks:

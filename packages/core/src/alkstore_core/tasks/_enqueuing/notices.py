@@ -10,8 +10,9 @@ from alkstore_core.support.logs import event
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
+_REMEMBERED: Final = 1024
 _given: Final[weakref.WeakKeyDictionary[object, set[tuple[str, str]]]] = weakref.WeakKeyDictionary()
-"""The warnings that each App has logged, with their tasks."""
+"""The task and the subject of each warning that an App has logged."""
 
 
 def warn_of_cancelled_holder(app: object, task: str, ref: str) -> None:
@@ -28,17 +29,19 @@ def warn_of_cancelled_holder(app: object, task: str, ref: str) -> None:
 
 def warn_of_dead_receiver(app: object, task: str, ref: str) -> None:
     """Report a message that waits for a redrive."""
-    if _is_first(app, task, "dead"):
+    if _is_first(app, task, ref):
         _log.warning(
             "task %r: job %s is dead, and keeps the messages for its unique_key; redrive it to "
-            "handle them, or delete it to start afresh",
+            "handle them, or delete it to drop them and start afresh",
             *(task, ref),
             extra=event("enqueue.dead_receiver", queue=task, ref=ref),
         )
 
 
-def _is_first(app: object, task: str, warning: str) -> bool:
+def _is_first(app: object, task: str, subject: str) -> bool:
     given = _given.setdefault(app, set())
-    is_first = (task, warning) not in given
-    given.add((task, warning))
+    if len(given) > _REMEMBERED:
+        given.clear()
+    is_first = (task, subject) not in given
+    given.add((task, subject))
     return is_first

@@ -222,13 +222,11 @@ class NewJob:
         """The key of the record that names the holder of the job's unique key."""
         return self._unique or ""
 
-    async def write_if_key_is_unused(self, session: Session) -> bool:
-        """Write the job and return true, unless a live or a dead job has its unique key."""
+    async def take_unused_key(self, session: Session) -> bool:
+        """Take the job's unique key and return true, unless a live or a dead job has it."""
         wanted = (self.key_record, self.ref, False)
-        if (await take_keys(session, (wanted,), dead_jobs_hold=True))[self.key_record] != self.ref:
-            return False
-        await _insert(session, (self,))
-        return True
+        holders = await take_keys(session, (wanted,), dead_jobs_hold=True)
+        return holders[self.key_record] == self.ref
 
     async def reserve_key(self, session: Session) -> bool:
         """Lock the job's unique key, if any. Return false if another transaction holds it."""
@@ -358,7 +356,7 @@ async def _write_first_calls(session: Session, jobs: Sequence[NewJob]) -> list[s
         refs = [holders[job._unique] if job._unique else job.ref for job in jobs]
         jobs = [job for job, holder in zip(jobs, refs, strict=True) if holder == job.ref]
     if jobs:
-        await _insert(session, jobs)
+        await insert_rows(session, jobs)
     return refs
 
 
@@ -373,7 +371,8 @@ async def _take_unique_keys(session: Session, jobs: Sequence[NewJob]) -> dict[st
     return holders
 
 
-async def _insert(session: Session, jobs: Sequence[NewJob]) -> None:
+async def insert_rows(session: Session, jobs: Sequence[NewJob]) -> None:
+    """Insert jobs whose keys have been taken, and add them to their groups."""
     queues = {job._queue for job in jobs if job._group is None}
     wake = [Topic("queue", queue) for queue in sorted(queues)]
     ids = await session.insert_many([job._row() for job in jobs], wake=wake)

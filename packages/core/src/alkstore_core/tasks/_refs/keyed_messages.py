@@ -4,28 +4,31 @@ from __future__ import annotations
 
 import json
 import time
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._job_records.ids import inbox_of, ref_of
+from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._job_records.stop_requests import being_stopped
 from alkstore_core._state.flows import inboxes
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.tasks._enqueuing.idempotency import mark_of, taking
+from alkstore_core.tasks._enqueuing.producer import NewJob, insert_rows
 from alkstore_core.tasks._refs.messages import full_topic
 from alkstore_core.tasks._refs.signals import encode_value
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
     from alkstore_core.clock import Clock
-    from alkstore_core.spi import Session
+    from alkstore_core.spi import RecordWrite, Session, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._enqueuing.call_options import CallOptions
-    from alkstore_core.tasks._enqueuing.producer import NewJob
     from alkstore_core.values import Job
 
 ENDING_S: Final = 30.0
 """How long `send` waits for a job that accepts no more messages to end."""
 
-_SHORTEST_PAUSE_S, _LONGEST_PAUSE_S = 0.02, 0.5
+_SHORTEST_PAUSE_S, _LONGEST_PAUSE_S = 0.02, 1.0
 _TRIES: Final = 20
 """How often one transaction looks for a job that keeps ending or continuing."""
 
@@ -39,6 +42,7 @@ class Delivery(NamedTuple):
     reply: str | None = None
     """The name under which the job publishes its reply, if the message is a request."""
     is_dead: bool = False
+    is_repeat: bool = False
     refusal: str = "has closed that topic"
 
 
@@ -65,20 +69,32 @@ class KeyedMessage:
         """Store the message, and the job `new` if its key is free. If refused, store nothing."""
         # One event can concern several jobs, as a transfer concerns two accounts.
         scope = self._task, str(self._options["unique_key"]), self._topic
-        if (mark := mark_of(scope, self._options, new.ref, clock)) is None:
-            # Write first, even nothing: SQLite cannot upgrade a transaction that began by reading.
-            await session.add_or_lock_records(())
-            return await self._deliver(new, session)
-        mark = mark._replace(value=json.dumps(self._reply))
-        async with taking(session, (mark,)) as earlier:
-            if first := earlier.get(mark.key):
-                return Delivery(first.version, reply=json.loads(first.value))
-            delivery = await self._deliver(new, session)
-            if delivery.answer != "accepted":
-                await session.delete_record(mark.key, mark.version)
-            elif delivery.ref != new.ref:
-                await session.put_records((mark._replace(version=delivery.ref),))
-            return delivery
+        mark = mark_of(scope, self._options, new.ref, clock)
+        # Write first, even nothing: SQLite cannot upgrade a transaction that began by reading.
+        await session.add_or_lock_records(())
+        locked = ref = ""
+        for _ in range(_TRIES):
+            stored = await session.get_records((new.key_record, *([mark.key] if mark else ())))
+            if used := [each for each in stored if each.key != new.key_record]:
+                return _repeat(used[0])
+            # An old snapshot can also show a record that has been deleted. Take the newer.
+            ref = max((each.version for each in stored), default="")
+            if (job := await session.locate_latest(ref) if ref else None) is None:
+                if await new.take_unused_key(session):
+                    return await self._once(session, mark, new.ref, partial(self._start, new))
+                continue
+            is_dead = job.standing(stored[0].read_at) in {"dead", "expired"}
+            if await being_stopped(session, (job,)):
+                return Delivery(ref, "refused", refusal="is being cancelled")
+            if inbox_of(job) == locked:
+                delivery = await self._once(session, mark, ref, partial(self._add, job))
+                return delivery._replace(is_dead=is_dead)
+            # Senders that wait for a topic to close must leave its lock to the worker.
+            if await inboxes.refuses(session, job, self._topic):
+                return Delivery(ref, "refused", is_dead=is_dead)
+            # Until the topic is locked, the job can close it and end. So read the job again.
+            await inboxes.lock_topic(session, locked := inbox_of(job), self._topic)
+        return Delivery(ref, "refused", refusal="continues too quickly to be found")
 
     @property
     def is_request(self) -> bool:
@@ -107,29 +123,41 @@ class KeyedMessage:
             f"{refused.ref} holds the unique key and {refused.refusal}; {advice}"
         )
 
-    async def _deliver(self, new: NewJob, session: Session) -> Delivery:
-        locked = ref = ""
-        for _ in range(_TRIES):
-            stored = await session.get_records((new.key_record,))
-            # An old snapshot can also show a record that has been deleted. Take the newer.
-            ref = max((each.version for each in stored), default="")
-            if (job := await session.locate_latest(ref) if ref else None) is None:
-                if await new.write_if_key_is_unused(session):
-                    await inboxes.lock_topic(session, new.ref, self._topic)
-                    return await self._add(session, *await session.locate_jobs((new.ref,)), now=0)
-            elif inbox_of(job) == locked:
-                return await self._add(session, job, now=stored[0].read_at)
-            else:
-                # Until the topic is locked, the job can close it and end. So read the job again.
-                await inboxes.lock_topic(session, locked := inbox_of(job), self._topic)
-        return Delivery(ref, "refused", refusal="continues too quickly to be found")
+    async def _once(
+        self,
+        session: Session,
+        mark: RecordWrite | None,
+        ref: str,
+        add: Callable[[Session], Awaitable[inboxes.Answer]],
+    ) -> Delivery:
+        """Add the message for job `ref`, unless a concurrent call has just used its key.
 
-    async def _add(self, session: Session, job: Job, *, now: int) -> Delivery:
-        if await being_stopped(session, (job,)):
-            return Delivery(ref_of(job), "refused", refusal="is being cancelled")
-        answer = await inboxes.add_message(session, inbox_of(job), job, self._topic, self._text)
-        is_dead = job.standing(now) in {"dead", "expired"}
-        return Delivery(ref_of(job), answer, self._reply, is_dead)
+        The mark is taken last. Otherwise a sender that waits for the topic would deadlock with a
+        transaction that has the topic and sends the same message.
+        """
+        if mark is None:
+            return Delivery(ref, await add(session), self._reply)
+        mark = mark._replace(value=json.dumps({"ref": ref, "reply": self._reply}))
+        async with taking(session, (mark,)) as earlier:
+            if earlier:
+                return _repeat(earlier[mark.key])
+            if (answer := await add(session)) != "accepted":
+                await session.delete_record(mark.key, mark.version)
+            return Delivery(ref, answer, self._reply)
+
+    async def _start(self, new: NewJob, session: Session) -> inboxes.Answer:
+        await insert_rows(session, (new,))
+        await inboxes.lock_topic(session, new.ref, self._topic)
+        (job,) = await session.locate_jobs((new.ref,))
+        return await self._add(job, session)
+
+    async def _add(self, job: Job, session: Session) -> inboxes.Answer:
+        return await inboxes.add_message(session, inbox_of(job), job, self._topic, self._text)
+
+
+def _repeat(mark: StoredRecord) -> Delivery:
+    first = json.loads(mark.value)
+    return Delivery(first["ref"], reply=first["reply"], is_repeat=True)
 
 
 def _check_call(task: Definition, options: CallOptions) -> None:

@@ -146,8 +146,8 @@ class ReplyLookup(Lookup):
 
     def _late(self) -> TimeoutError:
         return TimeoutError(
-            f"job {self._ref!r} has not replied in time; the message is kept, so repeat the "
-            "request only if it has an idempotency_key"
+            f"job {self._ref!r} has not replied in time, and `alkstore jobs --id` shows what it "
+            "waits for; the message is kept, so repeat it only if it has an idempotency_key"
         )
 
     def _dead(self, standing: str) -> ResultUnavailable:

@@ -19,7 +19,7 @@ from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._refs.keyed_messages import Delivery, KeyedMessage
 from alkstore_core.tasks._refs.published import Lookup, ReplyLookup, Timeout
 from alkstore_core.tasks._refs.refs import TaskRef
-from alkstore_core.tasks._running.context import check_enqueue, waiting_for
+from alkstore_core.tasks._running.context import check_enqueue, running_job, waiting_for
 from alkstore_core.tasks._stores import destination, stores
 
 if TYPE_CHECKING:
@@ -94,6 +94,8 @@ class Request:
 
     def _question(self, topic: str, value: object, kind: Any, timeout: Timeout) -> KeyedMessage:
         """Build the message of `ask`. Reject a bad argument now, before anything is sent."""
+        if (job := running_job.get(None)) and job.workflow and job.workflow.is_in_transaction():
+            raise self._cannot_wait()
         codec_of(kind)
         check_duration_text("timeout", timeout)
         seconds = math.inf if timeout is None else float(to_seconds(timeout))
@@ -105,7 +107,8 @@ class Request:
         job_id = public_id(source.name, delivery.ref)
         if delivery.is_dead:
             warn_of_dead_receiver(self._app._source, self._task.name, job_id)
-        return TaskRef(self._task, self._app, job_id, delivery.ref != job.ref)
+        is_duplicate = delivery.is_repeat if job.mark else delivery.ref != job.ref
+        return TaskRef(self._task, self._app, job_id, is_duplicate)
 
     def _lookup(self, ref: TaskRef[Any], reply: str | None, message: KeyedMessage) -> Lookup:
         if reply is None:
@@ -119,5 +122,5 @@ class Request:
     def _cannot_wait(self) -> InvalidArgument:
         return InvalidArgument(
             f"task {self._task.name!r}: ask() cannot wait for a reply inside a transaction, "
-            "because no worker sees the message before the commit; ask outside it, or use send()"
+            "which hides its message and keeps its locks; ask outside it, or use send()"
         )

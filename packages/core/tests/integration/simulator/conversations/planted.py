@@ -66,9 +66,9 @@ BUGS = [
     # A wait in the worker takes a message of another topic.
     ("lost message", 8, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
     # A key names the job that its message would have started, and not the one that it reached.
-    ("repeated request", 618, KeyedMessage.write, "delivery.ref != new.ref", "False"),
+    ("repeated request", 618, KeyedMessage._once, '"ref": ref', '"ref": mark.version'),
     # A message takes the unique key from a dead job, as an enqueue does.
-    ("replaced state", 618, KeyedMessage._deliver, "is None:", _REPLACE_DEAD_JOB),
+    ("replaced state", 618, KeyedMessage.write, "is None:", _REPLACE_DEAD_JOB),
     # An acknowledgement releases the last job that the worker has read ahead.
     ("group order", 12, Lookahead.with_next, "in line if", "in line[::-1] if"),
 ]
