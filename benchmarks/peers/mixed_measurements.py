@@ -4,6 +4,7 @@ Every job counts, so a worker gains nothing by leaving the expensive ones until 
 """
 
 import asyncio
+import gc
 import itertools
 import logging
 import os
@@ -110,7 +111,9 @@ def _consume(mix: Mix, trial: Trial, jobs: int, result: Connection) -> None:
         if number in failing:
             raise OSError
 
-    _declare(trial, mix, work).run()
+    tasks = _declare(trial, mix, work)
+    gc.collect()  # Otherwise the size of the imports decides whether a full collection is timed.
+    tasks.run()
 
 
 async def drain(mix: Mix, trial: Trial) -> float:
