@@ -1,13 +1,17 @@
-"""What a key, a lock, a group or a limit adds to one enqueue on hosted Postgres."""
+"""What a key, a lock, a group or a limit adds to one enqueue."""
 
 import time
 from collections.abc import AsyncIterator, Callable
+from functools import partial
 from random import Random
 from statistics import median
 from typing import Any
+from uuid import uuid4
 
-from alkstore_core import App
-from benchmarks.harness import Bench, Sample, workload
+from alkstore_core import App, open_store
+from alkstore_core._store.records import Records, record
+from alkstore_core.support.stored_names import IDEMPOTENCY_PREFIX
+from benchmarks.harness import Bench, Sample, rate, workload
 from benchmarks.proxy import hosted, proxy
 
 WARM_UP = 12
@@ -71,3 +75,34 @@ async def enqueue_options(bench: Bench) -> AsyncIterator[Sample]:
             name = f"{style} enqueue, {kind}"
             yield Sample(f"{name}, statements", "statements", counts[kind], counts["plain"])
             yield Sample(f"{name}, hosted", "jobs/s", 1 / each, 1 / plain, at_least=0.9)
+
+
+async def _store_keys(url: str, count: int) -> None:
+    """Store the idempotency keys of jobs that have ended."""
+    async with open_store(url) as store:
+        keys = sorted(IDEMPOTENCY_PREFIX + uuid4().hex for _ in range(count))
+        async for some in Records(store).batches(keys, 10_000):
+            await (await Records(store).writer()).put_records(
+                [record(key, None, 86_400) for key in some]
+            )
+
+
+@workload("idempotency-keys", default=False)
+async def idempotency_keys(bench: Bench) -> AsyncIterator[Sample]:
+    """Compare enqueues that have a new idempotency key with those that have a new unique key."""
+    for stored in (0, bench.count(1_000_000)):
+        with bench.database() as url:
+            await _store_keys(url, stored)
+            app, rates = App(url), dict[str, float]()
+            task = app.task(name="plain")(_nothing)
+
+            async def enqueue(option: str, task: Any = task) -> None:
+                await task.using(**{option: uuid4()}).enqueue()
+
+            for option in ("unique_key", "idempotency_key", "idempotency_key", "unique_key") * 2:
+                rates[option] = (
+                    rates.get(option, 0) + await rate(partial(enqueue, option), bench.scale / 2) / 4
+                )
+            await app.close()
+        name = f"enqueue with an idempotency key, {stored:,} stored"
+        yield Sample(name, "jobs/s", rates["idempotency_key"], rates["unique_key"], at_least=0.8)
