@@ -12,7 +12,7 @@ from celery_records import WORKER, acknowledged, as_worker, keep, plan, reporter
 from alkstore_celery import _calls
 from alkstore_celery._attempts import describe
 from alkstore_core import DatabaseError
-from alkstore_core._state import frameworks, messages
+from alkstore_core._state import celery_messages, frameworks
 from alkstore_core._state.started import started_record, take_lost
 from alkstore_core._store.records import Records
 from alkstore_core.sync import SyncFleet
@@ -28,7 +28,7 @@ def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
     job, ref = acknowledged(shop)
     keep(shop, job, ref, error=external.LOST)
     plans, store = [plan(shop, "redrive")], shop.store.wrapped
-    listed = shop.store.call(messages.dead_job, store, store.queue("celery"), job.id, ref)
+    listed = shop.store.call(celery_messages.dead_job, store, store.queue("celery"), job.id, ref)
     if fate == "succeeded":
         plans += plan(shop, "rerun"), plan(shop, "delete")
         keep(shop, job, ref, fate, None)
@@ -37,7 +37,7 @@ def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
     else:
         shop.send("echo", 1, task_id=str(uuid.UUID(ref)), retries=1)
     assert {1} == {shop.store.call(each.apply).skipped for each in plans}
-    assert shop.store.call(messages.redrive_message, Records(store), listed) is None
+    assert shop.store.call(celery_messages.redrive_message, Records(store), listed) is None
 
 
 def test_a_delayed_report_of_a_lost_task_keeps_its_real_outcome(rig, monkeypatch):

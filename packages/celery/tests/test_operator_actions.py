@@ -16,7 +16,7 @@ from kombu.asynchronous.semaphore import LaxBoundedSemaphore
 from alkstore_celery import _operator, _revokes, _worker
 from alkstore_core import InvalidArgument, NotSupported
 from alkstore_core._job_records.finished import finished_job
-from alkstore_core._state import frameworks, messages
+from alkstore_core._state import celery_messages, frameworks
 from alkstore_core._state.raised import index_records
 from alkstore_core._store.records import Records
 from alkstore_core.sync import SyncFleet
@@ -131,9 +131,11 @@ def test_a_task_claimed_by_an_older_worker_cannot_be_cancelled(rig):
     assert 1 == fleet.run_now_matching(task="echo").done
     (listed,) = rig.queue.jobs()
     assert json.loads(rig.queue.claim_one("celery@host:1").job.payload)["headers"]["eta"] is None
-    assert rig.store.call(lambda: messages.cancel_message(records, listed, stop=False)) is None
+    assert (
+        rig.store.call(lambda: celery_messages.cancel_message(records, listed, stop=False)) is None
+    )
     with pytest.raises(InvalidArgument, match="celery control revoke"):
-        rig.store.call(lambda: messages.cancel_message(records, listed, stop=True))
+        rig.store.call(lambda: celery_messages.cancel_message(records, listed, stop=True))
     with pytest.raises(InvalidArgument, match="celery control revoke"):
         fleet.cancel_matching(task="echo")
     assert not is_revoked(rig, listed)
@@ -199,8 +201,8 @@ def test_concurrent_actions_leave_one_message(rig):
     async def run():
         records = Records(rig.store.wrapped)
         await asyncio.gather(*(redrive.apply() for _ in range(3)))
-        await asyncio.gather(*(messages.promote_message(records, delayed) for _ in range(3)))
-        await messages.cancel_message(records, delayed, stop=True)  # It has the old number.
+        await asyncio.gather(*(celery_messages.promote_message(records, delayed) for _ in range(3)))
+        await celery_messages.cancel_message(records, delayed, stop=True)  # It has the old number.
 
     rig.store.call(run)
     assert [False, True] == [is_revoked(rig, job) for job in rig.queue.jobs()]

@@ -8,8 +8,8 @@ from celery import chain, chord, group
 from celery.exceptions import ChordError
 from celery_rig import until
 
+from alkstore_core._state.celery_messages import needs_canvas_note
 from alkstore_core._state.frameworks import CANVAS_NOTES
-from alkstore_core._state.messages import needs_canvas_note
 from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet
 

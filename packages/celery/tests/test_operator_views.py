@@ -18,7 +18,7 @@ from celery_rig import until
 from kombu.utils import json as kombu_json
 
 from alkstore_celery import _calls
-from alkstore_core._state import frameworks, messages
+from alkstore_core._state import celery_messages, frameworks
 from alkstore_core._state.started import started_record
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
@@ -113,7 +113,7 @@ def test_counting_claimed_messages_does_not_load_their_payloads(rig):
 
     async def check():
         store = rig.store.wrapped
-        activity, session = await messages.Activity.read(store), Records(store).reader()
+        activity, session = await celery_messages.Activity.read(store), Records(store).reader()
         default = await SearchSession.list_claims(session, "celery")
         assert default == sorted(await session.list_claims("celery"))
         for state, first in (("pending", 0), ("processing", 14), (None, 0)):

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Literal
 
 from attrs import evolve, field, frozen
 
+from alkstore_core._state.celery_messages import Activity
 from alkstore_core._state.consumer_details import ConsumerDetails, read_details
-from alkstore_core._state.messages import Activity
 from alkstore_core._state.pauses import read_paused
 from alkstore_core._state.queue_counts import QueueCounts, read_counts
 from alkstore_core._state.selection import pauses_of, total

@@ -20,7 +20,7 @@ from alkstore_core._codec.fields import (
     is_pydantic_dataclass,
     unwrap,
 )
-from alkstore_core._codec.unread import schemas_in
+from alkstore_core._codec.pydantic_fields import schemas_in
 
 Keys: TypeAlias = dict[str, str | None]
 """The keys that a class reads or writes, each with the attribute that holds its value, if known."""

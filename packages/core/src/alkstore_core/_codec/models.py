@@ -22,7 +22,7 @@ from alkstore_core._codec.fields import (
     pydantic_config,
     state_of,
 )
-from alkstore_core._codec.unread import Unread, unread_fields
+from alkstore_core._codec.pydantic_fields import Unread, unread_fields
 from alkstore_core.errors import CodecError
 
 if TYPE_CHECKING:

@@ -37,8 +37,8 @@ from alkstore_core._codec.fields import (
 )
 from alkstore_core._codec.jsontree import encoder_for
 from alkstore_core._codec.models import both_forms, in_stable_form
+from alkstore_core._codec.pydantic_fields import doubtful_classes
 from alkstore_core._codec.structuring import unstructure
-from alkstore_core._codec.unread import doubtful_classes
 
 T = TypeVar("T")
 

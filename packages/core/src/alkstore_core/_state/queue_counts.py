@@ -12,7 +12,7 @@ from alkstore_core.support.names import outbox_behind
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
 
-    from alkstore_core._state.messages import Activity
+    from alkstore_core._state.celery_messages import Activity
     from alkstore_core._state.task_names import TaskNames
     from alkstore_core.values import QueueStats
 

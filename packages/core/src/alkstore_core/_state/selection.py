@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 import attrs
 
-from alkstore_core._state.messages import (
+from alkstore_core._state.celery_messages import (
     Activity,
     actual_job,
     redrive_job,

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from alkstore_core._state.messages import (
+from alkstore_core._state.celery_messages import (
     Activity,
     uncounted_failures,
 )

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core._state import status
-from alkstore_core._state.flows.unstopped import find_unstopped
-from alkstore_core._state.frameworks import call_in
-from alkstore_core._state.messages import (
+from alkstore_core._state.celery_messages import (
     actual_job,
     cancel_message,
 )
+from alkstore_core._state.flows.unstopped import find_unstopped
+from alkstore_core._state.frameworks import call_in
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.values import JobState

@@ -15,9 +15,9 @@ from alkstore_core._job_records.cancellation import Cancellation
 from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core._job_records.watches import announce_deleted, fan_outs
 from alkstore_core._state import keys
+from alkstore_core._state.celery_messages import revoke_message
 from alkstore_core._state.flows.cancelling import cancel_descendants, record_cancelled
 from alkstore_core._state.frameworks import call_in, framework_of
-from alkstore_core._state.messages import revoke_message
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.values import JobState

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, NamedTuple
 
-from alkstore_core._state.messages import Activity
+from alkstore_core._state.celery_messages import Activity
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import stored_ref

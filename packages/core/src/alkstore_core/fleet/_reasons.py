@@ -12,6 +12,7 @@ from attrs import evolve, frozen
 from alkstore_core._display.states import COUNTS, state_label
 from alkstore_core._job_records.clean_ups import undone_by
 from alkstore_core._state import keys
+from alkstore_core._state.celery_messages import revoked_key
 from alkstore_core._state.exclusion import lock_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
@@ -20,7 +21,6 @@ from alkstore_core._state.flows.releasing import locate, released_in
 from alkstore_core._state.flows.unstopped import Search, find_unstopped
 from alkstore_core._state.frameworks import call_in, envelope
 from alkstore_core._state.limits import next_start
-from alkstore_core._state.messages import revoked_key
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._state.waits import (
     Reason,

@@ -18,8 +18,8 @@ from urllib.parse import unquote
 
 from attrs import evolve
 
+from alkstore_core._state.celery_messages import Activity, find_message, read_parameters
 from alkstore_core._state.frameworks import envelope, framework_of
-from alkstore_core._state.messages import Activity, find_message, read_parameters
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, ref_of

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, Unpack
 from attrs import evolve, fields_dict
 
 from alkstore_core._job_records.finished import as_job
-from alkstore_core._state.messages import dead_job
+from alkstore_core._state.celery_messages import dead_job
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import Factory, define
 
+from alkstore_core._state.celery_messages import Activity
 from alkstore_core._state.frameworks import envelope, task_and_retries
-from alkstore_core._state.messages import Activity
 from alkstore_core._state.raised import MOST_COUNTED, raised_pages
 from alkstore_core._state.serving import read_servers
 from alkstore_core.values import QueueStats

@@ -7,10 +7,10 @@ import sys
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, TypeVar
 
 from alkstore_core._job_records.finished import as_job
-from alkstore_core._state.frameworks import call_in, framework_of
-from alkstore_core._state.messages import (
+from alkstore_core._state.celery_messages import (
     needs_canvas_note,
 )
+from alkstore_core._state.frameworks import call_in, framework_of
 from alkstore_core._store.records import ref_of
 from alkstore_core.fleet._search import Cursor, Search
 from alkstore_core.support.names import outbox_behind

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import field, frozen
 
-from alkstore_core._state.messages import Activity
+from alkstore_core._state.celery_messages import Activity
 from alkstore_core._state.pauses import read_paused
 from alkstore_core._state.queue_counts import read_counts
 from alkstore_core._state.selection import pauses_of, total

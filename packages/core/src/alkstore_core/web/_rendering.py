@@ -16,8 +16,8 @@ from alkstore_core._display.formatting import attempts, frame_text, percent, run
 from alkstore_core._display.job_logs import UNFINISHED, numbered
 from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core._job_records.ids import new_id
+from alkstore_core._state.celery_messages import needs_canvas_note
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
-from alkstore_core._state.messages import needs_canvas_note
 from alkstore_core.fleet._logs import current_line
 from alkstore_core.fleet._reasons import due_time, shown_state
 from alkstore_core.web import _filters as shown

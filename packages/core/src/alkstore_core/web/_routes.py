@@ -22,8 +22,8 @@ from alkstore_core.web._views.bulk import BulkPages
 from alkstore_core.web._views.consumers import ConsumerPages
 from alkstore_core.web._views.control import Controls
 from alkstore_core.web._views.conversations import Conversations
+from alkstore_core.web._views.error_groups import GroupPages
 from alkstore_core.web._views.failures import FailurePages
-from alkstore_core.web._views.groups import GroupPages
 from alkstore_core.web._views.jobs import JobPages
 from alkstore_core.web._views.progress import AlreadySent, show_progress
 from alkstore_core.web._views.schedules import SchedulePages

@@ -3,7 +3,7 @@
 import asyncio
 
 from alkstore_core import EnqueueOpts
-from alkstore_core._state.messages import Activity
+from alkstore_core._state.celery_messages import Activity
 from alkstore_core._state.statistics import history, run_times
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet, _shared_queues

@@ -11,7 +11,7 @@ from status_page_rig import (
     store_on_each_engine,  # noqa: F401 - the fixture `store`
 )
 
-from alkstore_core._state import frameworks, messages, raised
+from alkstore_core._state import celery_messages, frameworks, raised
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import ExternalWorker
@@ -69,7 +69,7 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
         await end(ref, code)
     assert re.search(r"recent_deaths{\S+ 5.0", await page.get("/metrics"))
     with monkeypatch.context() as patch:
-        patch.setattr(messages, "MOST_COUNTED", 1)
+        patch.setattr(celery_messages, "MOST_COUNTED", 1)
         assert "include only 1 failed" in await page.get("/")
     assert "HTTP 503 pay in a/q 3" in await page.get("/errors")
     redrive = page.urls("redrive-group")[0]
@@ -131,7 +131,7 @@ async def test_a_redrive_button_covers_one_celery_task(store, page, monkeypatch)
     assert 'aria-label="Redrive job 3 of refund"' in page.html
     assert "1 job was redriven" in await page.post(redrive)
     assert [job.task for job in await Fleet(store).search(state="dead")] == ["pay", "pay"]
-    monkeypatch.setattr("alkstore_core.web._views.groups.BATCH", 1)
+    monkeypatch.setattr("alkstore_core.web._views.error_groups.BATCH", 1)
     assert "Delete 2 jobs of pay?" in await page.get(*page.urls("^delete-group"))
     assert "2 jobs were deleted" in await page.post(*page.urls("^delete-group"), ids="1.2")
 

@@ -13,7 +13,7 @@ from status_page_rig import (
 from alkstore_core import ManualClock, open_store
 from alkstore_core.cli._snapshots import take_snapshot
 from alkstore_core.fleet import _counting
-from alkstore_core.web._views import bulk, groups
+from alkstore_core.web._views import bulk, error_groups
 from alkstore_core.worker import App, Fail, current_job
 from alkstore_mem.testing import drain
 
@@ -142,7 +142,7 @@ async def test_a_deletion_spares_later_deaths_and_redrives(store, page, monkeypa
     """In the second of a confirmation, an older job dies, and a listed one is redriven and dies
     again. Both stay. If the ids did not fit in the form, nothing is deleted.
     """
-    monkeypatch.setattr(groups, "BATCH", batch)
+    monkeypatch.setattr(error_groups, "BATCH", batch)
     monkeypatch.setattr(bulk, "MOST_IDS", 2 if fits else 1)
     await (queue := store.queue("q")).enqueue(0)
     older = await queue.claim_one("w")
@@ -198,7 +198,7 @@ async def test_a_groups_redrive_spares_a_job_that_was_not_confirmed(store, page,
 
 async def test_a_groups_redrive_is_confirmed_and_keeps_the_filter(store, page, monkeypatch):
     """A confirmation loads part of a group and redrives all of it. A repeat says it was sent."""
-    monkeypatch.setattr(groups, "PAGE", 2)
+    monkeypatch.setattr(error_groups, "PAGE", 2)
     await fail(store.queue("q"), ["boom"] * 3)
     await fail(store.queue("other"), ["boom"])
     await page.get("/errors?queue=q")

@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING
 
 import click
 
+from alkstore_core._state.celery_messages import dead_job, needs_canvas_note, redrive_job
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.frameworks import CANVAS_NOTES
-from alkstore_core._state.messages import dead_job, needs_canvas_note, redrive_job
 from alkstore_core._state.raised import list_raised
 from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final, Literal
 from attrs import frozen
 
 from alkstore_core import DatabaseError, NotSupported
-from alkstore_core._state.messages import uncounted_failures
+from alkstore_core._state.celery_messages import uncounted_failures
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.cli._render.findings import message_of

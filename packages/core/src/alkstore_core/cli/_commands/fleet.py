@@ -10,8 +10,8 @@ import click
 from rich.text import Text
 
 from alkstore_core._display.states import state_label
+from alkstore_core._state.celery_messages import needs_canvas_note
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
-from alkstore_core._state.messages import needs_canvas_note
 from alkstore_core._state.selection import select
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._state.started import read_started

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._state.celery_messages import dead_job, redrive_job
 from alkstore_core._state.flows.notices import read_dead_ends
-from alkstore_core._state.messages import dead_job, redrive_job
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
 from alkstore_core.fleet._picks import Pick

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._state.messages import Activity, uncounted_failures
+from alkstore_core._state.celery_messages import Activity, uncounted_failures
 from alkstore_core._state.queue_counts import read_counts
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records

@@ -8,10 +8,10 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._display.job_logs import read_runs, read_sample, shown_runs
 from alkstore_core._display.states import state_label
+from alkstore_core._state.celery_messages import Activity, dead_job, uncounted_failures
 from alkstore_core._state.chains import later_job
 from alkstore_core._state.flows.holds import list_held
 from alkstore_core._state.frameworks import call_in
-from alkstore_core._state.messages import Activity, dead_job, uncounted_failures
 from alkstore_core._state.queue_counts import QueueCounts, read_counts
 from alkstore_core._state.selection import Selection, total
 from alkstore_core._state.task_names import TaskNames

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 from starlette.exceptions import HTTPException
 
 from alkstore_core._state import keys
-from alkstore_core._state.messages import Activity, read_parameters
+from alkstore_core._state.celery_messages import Activity, read_parameters
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.errors import InvalidArgument, InvalidName, NotSupported

@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING, Any, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._state.celery_messages import Activity, uncounted_failures
 from alkstore_core._state.exclusion import run_all
 from alkstore_core._state.frameworks import call_in, shown_payload
-from alkstore_core._state.messages import Activity, uncounted_failures
 from alkstore_core._state.selection import total
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._store.records import OptionalRecords, Records

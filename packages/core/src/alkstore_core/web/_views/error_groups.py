@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.datastructures import QueryParams
 
-from alkstore_core._state.messages import redrive_job
+from alkstore_core._state.celery_messages import redrive_job
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.fleet import Fleet, JobFilter
