@@ -14,7 +14,7 @@ import json
 import sys
 import weakref
 from collections import Counter, deque
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 
 from alkstore_core._attempts.exceptions import ClaimLost, Parked
 from alkstore_core._job_records.clean_ups import clean_up_jobs, clean_up_key
@@ -39,16 +39,35 @@ from alkstore_core.worker._tasks.workflows.engine.clean_ups import CleanUps
 from alkstore_core.worker._tasks.workflows.engine.error_chains import wraps
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
+    from collections.abc import Awaitable, Callable, Mapping, Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.spi import Session, Settlement, StoredRecord
-    from alkstore_core.worker._tasks.workflows.engine.rules import Checkpoint, Rules
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.workflows.engine.rules import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.suspension import Waits
 
 T = TypeVar("T")
 
 MAX_NAMES: Final = 10_000
 MAX_BYTES: Final = 16 * 2**20
+
+
+class _Workflow(Protocol):
+    """What a conversation uses of `RunState`, whose module imports this one."""
+
+    context: JobContext
+    task: Definition
+    run: Run
+    saved: dict[str, StoredRecord | RecordWrite]
+    ending: Exception | None
+    waits: Waits
+
+    def has_saved_ahead(self) -> bool: ...
+
+    def remember(self, records: Sequence[StoredRecord | RecordWrite]) -> None: ...
 
 
 class _Room:
@@ -70,8 +89,8 @@ class _Room:
 class Conversation:
     """The topics that one run receives, and the values that it has staged."""
 
-    def __init__(self, workflow: Rules) -> None:
-        self._workflow: Any = weakref.proxy(workflow)  # The module of `RunState` imports this one.
+    def __init__(self, workflow: _Workflow) -> None:
+        self._workflow: _Workflow = weakref.proxy(workflow)
         self.receives: Counter[tuple[str, str]] = Counter()
         """How often each branch has called `receive` for each topic."""
         self.receiving: set[str] = set()
