@@ -34,7 +34,7 @@ FEATURES = "fleet limits schedules shards stores tasks testing transactions work
 SUITES = [
     ("core/tests", QUICK, "messaging sql stores sync tasks workers"),
     ("core/tests/integration", QUICK, FEATURES),
-    ("core/tests/integration", SLOW, "*/test_joined* */test_*drivers.py */test_shard_workers.py"),
+    ("core/tests/integration", SLOW, "*/test_joined* **/test_*drivers.py */test_shard_workers.py"),
     ("mem/tests", QUICK, "test_drain* test_task* test_workflow*"),
     ("postgres/tests", BOTH, "test_join* test_*_url* test_*_routes.py test_*_tls.py *standby.py"),
     ("sqlite/tests", BOTH, "test_join* test_urls.py test_prepare* test_file* test_batching_w*"),

@@ -357,7 +357,7 @@ def test_step_inside_django_atomic_fails_the_job(tmp_path):
     would roll back the step's writes while the step stayed saved. The atomic block that Django's
     `TestCase` puts around a test does not cause this error.
     """
-    script = Path(__file__).parents[1] / "procs" / "workflow_in_atomic.py"
+    script = Path(__file__).parents[2] / "procs" / "workflow_in_atomic.py"
     command = [sys.executable, script, tmp_path / "a.db"]
     outside, inside = subprocess.check_output(command, text=True).splitlines()
     assert outside == "succeeded: None"
@@ -420,7 +420,7 @@ def test_step_runs_in_the_context_of_its_task(tmp_path):
     is a `def`. The step sees the overridden language and time zone. The worker runs in a process
     that gevent has patched.
     """
-    script = Path(__file__).parents[1] / "procs" / "step_in_context.py"
+    script = Path(__file__).parents[2] / "procs" / "step_in_context.py"
     output = subprocess.check_output([sys.executable, script, tmp_path / "a.db"], text=True)
     assert output.splitlines() == ["de Europe/Berlin", "plain"]
 
