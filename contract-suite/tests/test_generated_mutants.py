@@ -50,7 +50,7 @@ UNDETECTABLE = (
     r"\w+_previews\.(length|result\.full_size): (32 bits|double)",
     r"scan_finished\.max_bytes: double",
     # These texts are always short.
-    r"scan_finished\.after: 254 characters",
+    r"(scan_finished\.after|claimed_refs\.result): 254 characters",
     r".*\.(action|kind|reason|refs?|spec|state|version): 254 characters",
     r"(\w+_records?|settle\.settlements)\.\w+\.owner: 254 characters",
     r"\w+_previews\.result\.record\.owner: 254 characters",
@@ -62,6 +62,8 @@ UNDETECTABLE = (
     r"reserve_jobs\.ids: .*",
     # `claim_ahead` may stop early, and takes only first attempts.
     r"claim_ahead\.(shares.*|result\.(empty|jobs|jobs\.attempts)): .*",
+    # `claimed_refs` may leave out the jobs of the queues.
+    r"claimed_refs\.queues: .*",
     # `replace_jobs` needs only the id and `run_at` of the old job.
     r"replace_jobs\.pairs\.(?!id:|run_at:|queue:|payload:)\w+: .*",
     # `load` ignores positions, and `dump` may return a short page.

@@ -164,6 +164,18 @@ async def claimed_refs(case: Case) -> None:
     expect_equal(found, [ref(1), ref(9)][: len(found) or 1], "with the jobs of the queue")
 
 
+@_prop("spi.claimed_refs_at_scale", since="0.8")
+async def claimed_refs_at_scale(case: Case) -> None:
+    """`claimed_refs` takes a thousand refs, and a time that needs 64 bits."""
+    on, numbers = await direct(case, EXTREME[0]), range(1000)
+    specs = (evolve(on.spec, headers=with_ref(number)) for number in numbers)
+    await on.session.insert_many([FollowUp(on.name, b"1", spec) for spec in specs])
+    job, *_ = await on.session.claim(on.name, on.worker, len(numbers))
+    find, refs, end = on.session.claimed_refs, [*map(ref, numbers)], job.claim_expires_at or 0
+    expect_equal(await find(refs, (), end), refs, "in the last second of the claims")
+    expect_equal(await find(refs, (), end + 1), [], "after the claims")
+
+
 @_prop("spi.list_deaths", cases=EXTREME)
 async def list_deaths(case: Case, mode: str) -> None:
     """`list_deaths` pages by id through the jobs that died at `since` or later."""
