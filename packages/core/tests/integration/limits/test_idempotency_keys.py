@@ -236,8 +236,8 @@ async def test_serializable_transactions_with_other_keys_do_not_conflict(
     url = postgres_url.replace("postgresql:", "postgresql+asyncpg:")
     engine = create_async_engine(url, isolation_level="SERIALIZABLE")
     async with engine.begin() as one, engine.begin() as other:
-        for n, tx in enumerate([one, other] * 2):
+        for n, tx in enumerate([one, other] * 3):
             await pay.using(idempotency_key=n, unique_key=n if n > 1 else None, tx=tx).enqueue(n)
     await engine.dispose()
     await drain(app)
-    assert sorted(paid) == [0, 1, 2, 3]
+    assert sorted(paid) == list(range(6))

@@ -173,6 +173,15 @@ class TestRules(OnMemory):
         monkeypatch.setattr(SqlSession, "get_records", lambda s, keys: real(s, next(stale, keys)))
         assert await bind().send("add", ("b", 1)) == first
 
+    async def test_a_repeat_that_is_overtaken_starts_no_job(self, app, monkeypatch):
+        """The first call commits, and its job ends, just after the repeat has looked for them."""
+        bind, real = declare(app), SqlSession.get_records
+        await (first := await bind(1).send("in")).cancel()
+        stale = iter([["none"]])
+        monkeypatch.setattr(SqlSession, "get_records", lambda s, keys: real(s, next(stale, keys)))
+        assert await bind(1).send("in") == first
+        assert not (await bind().send("in")).duplicate
+
     async def test_a_full_topic_does_not_use_up_the_key(self, app, monkeypatch):
         """The retry is delivered once the topic has room."""
         monkeypatch.setattr(inboxes, "MAX_UNREAD", 1)
