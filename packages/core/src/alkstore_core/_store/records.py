@@ -13,6 +13,7 @@ from urllib.parse import quote
 from alkstore_core._job_records.ids import channel as channel  # noqa: PLC0414 - used through this module
 from alkstore_core._job_records.ids import new_id as new_id  # noqa: PLC0414 - used through this module
 from alkstore_core._job_records.ids import ref_of as ref_of  # noqa: PLC0414 - used through this module
+from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import RecordWrite, Topic
 from alkstore_core.spi.compat.adapter import optional, supports_records
 from alkstore_core.support.short_transaction import SHORT_TRANSACTION
@@ -58,6 +59,20 @@ def segment(name: str) -> str:
 def record(key: str, value: Any, ttl: int | None = None, owner: str | None = None) -> RecordWrite:
     """Build a `RecordWrite` that stores `value` as JSON, with a new random version."""
     return RecordWrite(key, json.dumps(value), new_id(), ttl, owner)
+
+
+@contextlib.asynccontextmanager
+async def deleted_on_error(session: Session, added: Iterable[RecordWrite]) -> AsyncGenerator[None]:
+    """Delete a block's new records if it fails, because the application may still commit."""
+    try:
+        yield
+    except (asyncio.CancelledError, GeneratorExit):
+        raise  # This ends the transaction, or is deferred; see `destination.write_all_or_nothing`.
+    except BaseException:
+        with contextlib.suppress(AlkstoreError):
+            for write in added:
+                await session.delete_record(write.key, write.version)
+        raise
 
 
 async def load_previews(

@@ -19,7 +19,7 @@ from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._job_records.watches import signal_watch
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._store.records import PAGE, new_id, record, ref_of
+from alkstore_core._store.records import PAGE, deleted_on_error, new_id, record, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.stored_names import CLOSED_PART, INBOX_PREFIX, TOPIC_PART
@@ -87,8 +87,10 @@ async def add_message(
     message = RecordWrite(key, f'{json.dumps(fields)[:-1]}, "value": {text}}}', new_id())
     # The inbox's watch also finds a successor. Release 0.6 understands only that of the job.
     watches = layout.watch(INBOX_PREFIX + inbox), *([signal_watch(job)] if job else ())
-    await session.put_records((message, *watches))
-    await session.signal((layout.WATCH_CHANNEL,))
+    # A failed send frees its idempotency key, so the retry would add a second message.
+    async with deleted_on_error(session, (message,)):
+        await session.put_records((message, *watches))
+        await session.signal((layout.WATCH_CHANNEL,))
     return "accepted"
 
 

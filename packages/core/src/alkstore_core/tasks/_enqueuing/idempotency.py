@@ -6,7 +6,6 @@ renewed, so it lasts equally long whatever becomes of the job, and workers need 
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import json
 from functools import partial
@@ -16,9 +15,9 @@ from attrs import evolve
 
 from alkstore_core._state import keys
 from alkstore_core._store import requests
-from alkstore_core._store.records import Records, new_id
+from alkstore_core._store.records import Records, deleted_on_error, new_id
 from alkstore_core.clock import SystemClock
-from alkstore_core.errors import AlkstoreError, DatabaseError
+from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import FollowUp, RecordWrite, Topic
 from alkstore_core.support.durations import round_up
 from alkstore_core.support.failed_writes import not_written
@@ -92,16 +91,9 @@ async def taking(
 
     One statement adds them in key order, so that concurrent calls cannot deadlock.
     """
-    try:
+    # A mark without its job would drop every retry.
+    async with deleted_on_error(session, marks):
         yield await _take(session, sorted(marks))
-    except (asyncio.CancelledError, GeneratorExit):
-        raise  # This ends the transaction; see `destination.write_all_or_nothing`.
-    except BaseException:
-        # The application may still commit, and a mark without its job would drop every retry.
-        with contextlib.suppress(AlkstoreError):
-            for mark in marks:
-                await session.delete_record(mark.key, mark.version)
-        raise
 
 
 async def _take(session: Session, marks: list[RecordWrite]) -> dict[str, StoredRecord]:

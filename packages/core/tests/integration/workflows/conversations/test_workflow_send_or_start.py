@@ -310,3 +310,16 @@ async def test_a_deferred_transaction_takes_the_write_lock_first(sqlite_store, p
     with contextlib.closing(tx), contextlib.closing(other):
         tx.execute("BEGIN")
         assert not (await bind(tx=tx).send("in")).duplicate
+
+
+async def test_a_failed_send_leaves_no_message(sqlite_store, path, monkeypatch):
+    """Its last statement fails, and the caller commits. The retry then counts once."""
+    bind = declare(app := App(sqlite_store))
+    with contextlib.closing(sqlite3.connect(path)) as tx, tx, monkeypatch.context() as patch:
+        tx.execute("BEGIN")
+        patch.delattr(inboxes.layout, "WATCH_CHANNEL")
+        with pytest.raises(AttributeError):
+            await bind(1, tx=tx).send("add", ("a", 5))
+    async with eager(app):
+        await bind(1).send("add", ("a", 5))
+        assert await bind().ask("add", 0) == 5
