@@ -15,8 +15,8 @@ LEGS ?=
 ARGS ?=
 ENGINE ?= sqlite
 PEERS ?=
-# How many tox environments run at once; each uses two processes. Tests spend much time waiting.
-JOBS ?= 2
+# How many tox environments run at once. The defaults give four processes, since tests wait a lot.
+JOBS ?=
 
 VENV := .venv
 BIN := $(VENV)/bin
@@ -40,30 +40,40 @@ endif
 
 # tox splits commands at spaces after it has substituted paths.
 ifneq ($(word 2,$(CURDIR)),)
-ifneq ($(filter test test-all lint types docs coverage,$(MAKECMDGOALS)),)
+ifneq ($(filter test test-all test-release lint types docs coverage,$(MAKECMDGOALS)),)
 $(error tox does not work in a directory with a space in its path, and this is "$(CURDIR)": \
     move the checkout. `make demo` and `make dev` work here)
 endif
 endif
 
 WINDOWS = $(if $(wildcard .tox/.python-windows),windows,$(warning Left out: the Windows tests, which need `.ci/windows install`))
-# The tox environments that `make test-all` adds. The long ones come first, ordered so that one
-# which waits a lot or has a single process runs beside one which computes.
-EXTENDED = integration-slow conformance-postgres docs-examples contract-suite-slow $(WINDOWS) lowest \
-    celery-slow compat-slow postgres-slow newest browser conformance-sqlite localstores-slow \
-    sqlalchemy20 postgres-lowest django6 sqlite-slow celery-lowest wheels mem-py313 tasks-py314 \
-    mem-slow runner
-# One tox run for everything, so that the cores stay busy until the `alone` environments begin.
-# `lowest` already runs core's tests, as does `newest`, and the conformance suite in memory.
-ALL = $(shell echo $(EXTENDED) $$($(BIN)/tox list -d --no-desc | grep -vx -e core -e conformance) | tr " " ,),docs,types-public,alone,alone-mutants
-QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow)"
-# Build the wheels first, or the environments that start together would each build them.
-tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \
-    env $$(.ci/tools detect) .ci/scratch $(BIN)/tox run-parallel --parallel $(JOBS) --parallel-no-spinner \
-    --result-json .tox/results/$@.json $(1) $(if $(ARGS),-- $(ARGS))
+# The tox environments of `make test-all`. The long ones come first, ordered so that one which waits
+# a lot or has a single process runs beside one which computes. `lowest` and `newest` both run
+# core's own tests, so `core` is left out.
+ALL = lint integration conformance-postgres docs-examples contract-suite $(WINDOWS) lowest browser \
+    compat celery postgres newest conformance-sqlite localstores django6 sqlite workspace \
+    tasks-py314 mem-py313 mem types docs types-public alone
+# The parts of `make test-release`: each suite's repeats, and the runs that no other tier has.
+REPEATS = integration compat contract-suite docs-examples celery postgres localstores sqlite core \
+    mem browser workspace django6-repeats alone
+RELEASE = behaviour behaviour-lowest lowest-others saboteurs conformance $(REPEATS) alone-lowest full-size
+QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow or repeat)"
+
+# $(call tier,NAME,JOBS,ENVIRONMENTS) runs a tier of tests, and prints a summary.
+# It builds the wheels first, or the environments that start together would each build them.
+define tier
+@rm -rf .tox/results && mkdir -p .tox/results
+@echo "Building the wheels" && $(BIN)/python .ci/wheelhouse.py build >/dev/null
+@env $$(.ci/tools detect) ALKSTORE_TEST_TIER=$(1) .ci/scratch $(BIN)/python .ci/progress.py \
+    $(BIN)/tox run-parallel --parallel $(or $(JOBS),$(2)) --parallel-no-spinner \
+    --result-json .tox/results/$@.json $(addprefix -e ,$(call joined,$(3))) $(if $(ARGS),-- $(ARGS)); \
+    status=$$?; $(BIN)/python .ci/total.py && exit $$status
+endef
+comma := ,
+joined = $(shell echo $(1) | tr " " ,)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dev check test test-all simulate lint types docs bench bench-peers coverage wheels lock pythons clean
+.PHONY: help demo dev check test test-all test-release simulate lint types docs bench bench-peers coverage wheels lock pythons clean
 
 help: ## List the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -82,19 +92,20 @@ check: $(VENV)/.dev ## Lint, check types and run the quick tests on the source t
 	$(QUICK) packages/mem/tests
 	$(QUICK) packages/core/tests/compat/test_compat_api.py::test_python_api
 
-test: $(VENV)/.dev ## Lint, check types, test every wheel and run the conformance suite in memory
-	@rm -rf .tox/results
-	@$(call tox,$(LEGS:%=-e %)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
+test: $(VENV)/.dev ## Lint, check types and run every wheel's quick tests
+	$(call tier,quick,3,$(LEGS))
 
-test-all: $(VENV)/.dev ## Run `make test`, conformance on SQLite and Postgres, slow and timing tests, other interpreters, oldest dependencies, mutants and docs
-	@rm -rf .tox/results
-	@$(call tox,-e $(ALL)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
+test-all: $(VENV)/.dev ## Also run the slow tests, conformance, the other versions and the docs, as CI does
+	$(call tier,all,2,$(or $(LEGS),$(ALL)))
+
+test-release: $(VENV)/.dev ## Run all other tests, or parts of them as in LEGS=repeats,full-size
+	$(call tier,release,2,$(patsubst repeats,$(REPEATS),$(subst $(comma), ,$(or $(LEGS),$(RELEASE)))))
 
 simulate: $(VENV)/.dev ## Simulate random applications and faults for a minute, or as in ARGS="--seconds 600"
 	PYTHONPATH=packages/core/tests/integration $(BIN)/python -m simulator $(ARGS)
 
 lint: $(VENV)/.dev ## Check style, the lock and the import rules
-	$(BIN)/tox run -e lint,imports
+	$(BIN)/tox run -e lint
 
 types: $(VENV)/.dev ## Check types: mypy --strict, pyright --verifytypes
 	$(BIN)/tox run -e types,types-public

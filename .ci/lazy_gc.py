@@ -1,8 +1,8 @@
 """Collect garbage less often, and not at exit, in the Python processes that tests start.
 
 Collection takes about a quarter of the time of a process that only imports an engine and exits.
-`wheelhouse.py` makes every process of a tox environment import this module, and `tox.ini` enables
-it for the environments that start the most processes.
+`wheelhouse.py` makes every process of a tox environment import this module, and `run_tests.py`
+enables it for the suites that do not check how processes exit.
 
 Some leaks are reported only by a finalizer. So `alkstore worker`, a process with warning options,
 and their children keep Python's defaults, as does pytest itself (see `frozen_heap.py`).

@@ -2,6 +2,7 @@
 
     python .ci/run_tests.py NAME [options] PATH... -- [pytest options]
 
+`make` sets ALKSTORE_TEST_TIER to one of `TIERS`, which selects the tests by their markers.
 Each run writes a JUnit file to `.tox/results/` for `.ci/total.py`.
 
 Environments run in parallel, which can starve a test that depends on real time. If only a few
@@ -19,10 +20,13 @@ from xml.etree import ElementTree as ET
 from total import RESULTS
 from wheelhouse import ROOT
 
+TIERS = {"quick": "not slow and not repeat", "all": "not repeat", "release": "repeat"}
 NONE_SELECTED = 5
 MOST_RETRIES = 3
 # Folders of core's tests that run only when they are named.
 SEPARATE_SUITES = {"browser", "compat", "integration", "windows"}
+# These suites check how processes exit, so their children keep Python's defaults; see lazy_gc.py.
+CHECK_EXITS = {ROOT / "packages" / name / "tests" for name in ("celery", "core", "sqlite")}
 
 
 def select(path: Path, text: str | None) -> list[Path]:
@@ -42,15 +46,10 @@ def select(path: Path, text: str | None) -> list[Path]:
 
 def selection(options: argparse.Namespace) -> tuple[str, str | None]:
     """Return the marker expression of an environment, and a text that its test files contain."""
-    if options.name == "repeats":
-        return "repeat", None
-    if options.alone:
-        return "alone and not repeat", "mark.alone"
-    marks = "not alone and not repeat"
-    if options.name.endswith("-slow"):
-        return f"{marks} and slow", "mark.slow"
-    if not options.with_slow:
-        marks += " and not slow"
+    if options.alone:  # None of these tests is quick.
+        tier = "all" if options.tier == "quick" else options.tier
+        return f"alone and {TIERS[tier]}", "mark.alone"
+    marks = f"not alone and {TIERS[options.tier]}"
     if options.marked:
         return f"{marks} and {options.marked}", f"mark.{options.marked}"
     return marks, options.mentioning
@@ -92,11 +91,14 @@ def main() -> int:
     only.add_argument("--alone", action="store_true", help="run the tests marked `alone`")
     only.add_argument("--marked", metavar="MARKER", help="run only the tests with this marker")
     only.add_argument("--mentioning", metavar="TEXT", help="collect only files with this text")
-    parser.add_argument("--with-slow", action="store_true", help="run `slow` tests too")
+    tier = os.environ.get("ALKSTORE_TEST_TIER", "quick")
+    parser.add_argument("--tier", choices=TIERS, default=tier, help="ignore the tier of `make`")
     parser.add_argument("paths", nargs="+", type=Path)
     split = sys.argv.index("--")
     options = parser.parse_args(sys.argv[1:split])
     marks, text = selection(options)
+    # Each further process collects the tests again, which a quick run does not make up for.
+    processes = 0 if options.alone or options.tier == "quick" else 2
     statuses = set()
     for path in options.paths:
         tests = select(ROOT / path, text)
@@ -106,14 +108,18 @@ def main() -> int:
         name = f"{options.name}-{part}" if len(options.paths) > 1 else options.name
         command = [
             *(sys.executable, "-m", "pytest", "-q", "-m", marks),
-            *(() if options.alone else ("-n2", "--dist=worksteal")),
-            *("-o", f"pythonpath={ROOT / '.ci'}", "-p", "frozen_heap", "-p", "repeat_cases"),
+            *(f"-n{processes}", "--dist=worksteal"),
+            *("-o", f"pythonpath={ROOT / '.ci'}"),
+            *("-p", "frozen_heap", "-p", "progress", "-p", "repeat_cases"),
             f"--config-file={ROOT / 'pyproject.toml'}",
             f"--rootdir={ROOT}",
             *tests,
             *sys.argv[split + 1 :],
         ]
+        os.environ["TESTS_LAZY_GC"] = "" if options.alone or ROOT / path in CHECK_EXITS else "1"
         statuses.add(run(command, name))
+    if options.tier == "release":
+        statuses.add(0)  # Not every suite has repeats.
     return 0 if statuses - {NONE_SELECTED} == {0} else 1
 
 

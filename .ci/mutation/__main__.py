@@ -107,7 +107,7 @@ def choose_tests(
 def start(marks: str, paths: list[Path]) -> Suite:
     """Collect the tests of one suite."""
     options = ["-q", "--tb=line", "-m", marks, f"--config-file={ROOT / 'pyproject.toml'}"]
-    plugins = ["-o", f"pythonpath={ROOT / '.ci'}", "-p", "frozen_heap"]
+    plugins = ["-o", f"pythonpath={ROOT / '.ci'}", "-p", "frozen_heap", "-p", "repeat_cases"]
     # The tox environment does not install the fuzzer.
     return Suite([*options, *plugins, "--ignore-glob=*/test_fuzz.py", *map(str, paths)])
 

@@ -11,6 +11,8 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "mutation"))
 from changed import lines_since
 from mutants import Changes
 
+pytestmark = pytest.mark.slow
+
 SOURCE = Path("packages/core/src")
 CODE = "def total(a, b):\n    a += 1\n    b += 2\n    return max(\n        a,\n        b,\n    )\n"
 COMMIT = "git add . && git -c user.name=test -c user.email= commit -qm test"

@@ -11,6 +11,8 @@ sys.path.insert(0, str(Path(__file__).parents[1]))
 
 import release
 
+pytestmark = pytest.mark.slow
+
 CORE = "def shared(a: int) -> None: ...\n"
 ENGINE = "import core\ncore.shared(a=1)\n"
 

@@ -1,7 +1,6 @@
 """The runner retries only tests that depend on real time, and never for a release."""
 
 import sys
-from argparse import Namespace
 from pathlib import Path
 
 import pytest
@@ -10,6 +9,8 @@ sys.path.insert(0, str(Path(__file__).parents[1]))
 
 import run_tests
 import total
+
+pytestmark = pytest.mark.slow
 
 WORKFLOWS = run_tests.ROOT / ".github/workflows"
 CASE = """
@@ -104,19 +105,3 @@ def test_a_marker_in_a_helper_module_selects_the_whole_folder(tmp_path):
     assert [tmp_path / "test_marked.py"] == run_tests.select(tmp_path, "mark.slow")
     (tmp_path / "rig.py").write_text("pytest.param(1, marks=pytest.mark.slow)")
     assert [tmp_path] == run_tests.select(tmp_path, "mark.slow")
-
-
-@pytest.mark.parametrize(
-    "marks", [(), ("slow",), ("alone",), ("alone", "slow"), ("slow", "repeat")]
-)
-def test_each_test_runs_in_one_environment(marks):
-    """Whichever of the markers `slow`, `alone` and `repeat` a test has, exactly one of the tox
-    environments `core`, `core-slow`, `alone` and `repeats` selects it.
-    """
-    names = {name: name in marks for name in ("alone", "repeat", "slow")}
-    defaults = {"with_slow": False, "marked": None, "mentioning": None}
-    selected = [
-        eval(run_tests.selection(Namespace(name=name, alone=name == "alone", **defaults))[0], names)
-        for name in ("core", "core-slow", "alone", "repeats")
-    ]
-    assert selected.count(True) == 1

@@ -24,4 +24,4 @@ jobs:
         with:
           python-version: "3.11"
       - run: sudo apt-get update && sudo apt-get install -y pgbouncer
-      - run: make test LEGS=${{ matrix.environment }}
+      - run: make test-release LEGS=${{ matrix.environment }}

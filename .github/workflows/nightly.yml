@@ -20,7 +20,7 @@ jobs:
         with:
           python-version: "3.11"
       - name: Let every saboteur loose on every property, and the model on the stateful ones
-        run: make test LEGS=saboteurs,sqlalchemy20-conformance
+        run: make test-release LEGS=saboteurs
 
   behaviour:
     uses: ./.github/workflows/behaviour.yml
@@ -55,7 +55,7 @@ jobs:
           sudo /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y -v ${{ matrix.postgres }}
           sudo apt-get update && sudo apt-get install -y postgresql-${{ matrix.postgres }} pgbouncer
           "$ALKSTORE_TEST_POSTGRES_BIN/postgres" --version
-      - run: make test LEGS=integration-slow,conformance-postgres,postgres-slow,integration,postgres,celery
+      - run: make test-all LEGS=integration,conformance-postgres,postgres,celery
 
   mutation:
     runs-on: ubuntu-latest
@@ -76,7 +76,7 @@ jobs:
 
   full-size:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
         with:
@@ -86,7 +86,7 @@ jobs:
           python-version: "3.11"
       - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - name: Test the guarantees of tasks at full size
-        run: make test LEGS=full-size TMPDIR=/tmp
+        run: make test-release LEGS=full-size TMPDIR=/tmp
 
   celery:
     runs-on: ubuntu-latest

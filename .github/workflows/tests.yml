@@ -50,7 +50,7 @@ jobs:
   packages:
     name: tests on ${{ matrix.python }}, ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
@@ -74,7 +74,7 @@ jobs:
         run: make test LEGS="core,integration,mem,sqlite,postgres,celery,contract-suite,conformance,conformance-sqlite,conformance-postgres"
       - name: Test the local stores, earlier releases and the slow and timing cases on Linux
         if: runner.os == 'Linux'
-        run: make test LEGS=localstores,compat,integration-slow,alone
+        run: make test-all LEGS=integration,core,sqlite,postgres,celery,localstores,compat,alone
 
   windows:
     runs-on: windows-latest
@@ -111,7 +111,7 @@ jobs:
 
   lowest:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
         with:
@@ -122,7 +122,7 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - uses: mamba-org/setup-micromamba@v3
       - run: .ci/oldest install
-      - run: make test LEGS=lowest-others,core,conformance,alone-lowest
+      - run: make test-release LEGS=lowest-others,conformance,alone-lowest
 
   repeats:
     runs-on: ubuntu-latest
@@ -135,7 +135,7 @@ jobs:
         with:
           python-version: "3.12"
       - run: sudo apt-get update && sudo apt-get install -y pgbouncer
-      - run: make test LEGS=repeats,django6-repeats,alone-extended
+      - run: make test-release LEGS=repeats
 
   demo:
     runs-on: ubuntu-latest

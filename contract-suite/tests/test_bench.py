@@ -99,6 +99,7 @@ class Losing(SabotagedHarness):
         super().__init__(Saboteur(result("claim", lambda jobs: [])))
 
 
+@pytest.mark.slow
 def test_every_workload_of_an_engine_is_measured(written, capsys):
     """`alkstore-contract bench` is run with `--quick` on the memory engine. Each workload that
     the engine can run gets a positive result, which is the median of that workload's rounds.

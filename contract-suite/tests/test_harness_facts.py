@@ -1,5 +1,6 @@
 """The suite checks the facts that a harness declares about its engine."""
 
+import pytest
 from attrs import evolve
 
 from alkstore_contract._runner.execute import run
@@ -13,6 +14,7 @@ class Liar(MemHarness):
     facts = evolve(MemHarness.facts, durability="durable")
 
 
+@pytest.mark.slow
 def test_a_false_durability_claim_fails():
     """The memory engine's test harness falsely declares that data survives a killed process. The
     contract property `durability.killed` then fails, although it passes with the honest harness.

@@ -47,6 +47,7 @@ class Inheriting(SabotagedHarness):
         real.engine.begin = begin
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "id_",
     [

@@ -45,6 +45,7 @@ def test_sampled_mutants_fail_exactly_the_listed_properties():
 
 
 @pytest.mark.alone
+@pytest.mark.repeat
 @pytest.mark.timeout(600)
 def test_the_model_finds_most_mutants_that_need_several_calls():
     """Some mutants (deliberate engine faults) show only after a sequence of calls. For a sample of

@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 from patches import primitive
 from sabotage import SabotagedHarness, Saboteur
 
@@ -43,6 +44,7 @@ def test_the_default_search_methods_pass(monkeypatch):
     assert {} == failures(load_harness("mem"))
 
 
+@pytest.mark.slow
 def test_unfiltered_minimal_pages_pass(monkeypatch):
     """The memory engine's job search is patched to do as little as the engine interface allows:
     it returns very small pages, and leaves filtering to its caller. The engine still passes the
@@ -105,6 +107,7 @@ def finished_job_fits(scan, job):
     )
 
 
+@pytest.mark.slow
 def test_exact_filtering_passes():
     """An engine's search methods are allowed to return extra jobs, which the caller filters out.
     Here they are patched to return only the jobs that match. The engine still passes the contract

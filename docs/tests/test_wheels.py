@@ -13,6 +13,8 @@ from test_workspace import PROJECTS
 from certify import ENGINES
 from wheelhouse import LOCK, ROOT, build, later_core, share_bytecode, uv, wheel
 
+pytestmark = pytest.mark.slow
+
 MEMBERS = {project["name"]: project for project in PROJECTS.values()}
 MINOR = MEMBERS["alkstore-core"]["version"].rpartition(".")[0]
 each_distribution = pytest.mark.parametrize("name", MEMBERS)

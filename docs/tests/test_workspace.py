@@ -133,9 +133,7 @@ def test_each_package_is_known_to_the_development_tools(member):
     assert package in tools["coverage"]["run"]["source_pkgs"]
     tox = configparser.ConfigParser(interpolation=None)
     tox.read(ROOT / "tox.ini")
-    assert f"testenv:{member.name}{{,-py311,-py312,-py313,-py314,-py315}}" in [
-        section.replace("-slow,", "") for section in tox.sections()
-    ]
+    assert f"testenv:{member.name}{{,-py311,-py312,-py313,-py314,-py315}}" in tox.sections()
 
 
 def test_every_distribution_is_published():
@@ -169,6 +167,7 @@ def test_the_lock_file_has_hashes_and_no_locations():
         assert name not in NAMES
 
 
+@pytest.mark.slow
 def test_no_assertion_is_a_bare_conditional():
     """No test has an assertion of the form `assert a if c else b == x`, which skips the comparison
     when `c` is true.

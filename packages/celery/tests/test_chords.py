@@ -29,6 +29,8 @@ def bodies(rig):
     return [job.payload_as(dict)["headers"]["argsrepr"] for job in rig.queue.jobs()]
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("killed_in", [None, "add_part", "close"])
 def test_a_chords_last_success_and_its_body_are_stored_together(url, rigs, monkeypatch, killed_in):
     """The last header task of a Celery chord succeeds. The result backend stores that success and

@@ -141,6 +141,8 @@ def test_a_task_claimed_by_an_older_worker_cannot_be_cancelled(rig):
     assert not is_revoked(rig, listed)
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_dead_commands_include_failed_tasks_from_the_history(shop, command):
     """Five Celery tasks have failed. Their messages are gone from the queue, but `keep_finished`
     has kept the tasks in the history of finished jobs. `alkstore dead list`, `dead show` and `dead

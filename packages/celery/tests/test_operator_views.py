@@ -94,6 +94,8 @@ def test_json_output_has_the_stored_message(shop, command):
     assert sent.id in command(shop, f"run-now celery {job['id']}")
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_counting_claimed_messages_does_not_load_their_payloads(rig):
     """Celery workers have claimed 30 messages of 100 KB each, and have started only some of them.
     `Fleet.stats` counts the unstarted messages as ready, and the started ones as processing. It

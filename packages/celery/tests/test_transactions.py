@@ -178,6 +178,8 @@ async def test_rolling_back_a_savepoint_inside_an_async_block_raises(rig, sessio
     assert rig.is_idle()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_sends_commit_or_roll_back_with_django_transactions(url):
     """With the broker URL `alkstore+django://`, a Celery task that is sent in a Django `atomic`
     block is queued only if that block commits. The same holds for nested blocks.
@@ -185,6 +187,8 @@ def test_sends_commit_or_roll_back_with_django_transactions(url):
     run_django(url)
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_sends_follow_django_transactions_in_memory():
     """Django uses an in-memory SQLite database, as it does in tests, and Celery's broker URL is
     `alkstore+django://`. A task that is sent in an `atomic` block is queued only if that block
@@ -193,6 +197,8 @@ def test_sends_follow_django_transactions_in_memory():
     run_django("sqlite:///:memory:")
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_a_send_in_a_django_transaction_needs_no_second_connection(server_url, postgres_url):
     """Django connects through a PgBouncer that has one server connection, and an `atomic` block
     occupies it. Celery tasks can still be sent inside that block, without waiting for a second

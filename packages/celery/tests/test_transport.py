@@ -122,6 +122,8 @@ def test_countdown_waits_in_the_database(rig):
     assert rig.is_idle()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_a_paused_queue_delivers_nothing_until_resumed(rig):
     """One of a Celery consumer's two queues is paused, and a task is sent to each. The consumer
     receives only the task in the unpaused queue. After `resume`, it receives the other task too.
@@ -202,6 +204,8 @@ def test_global_keyprefix_is_added_to_queue_and_stream_names(url, rigs):
     assert [] == rig.store.queues()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_senders_delete_old_control_commands(url, rigs):
     """Celery control commands, such as `revoke`, are stored in a stream. A client keeps sending
     them while no worker runs. Once the first command is older than `broadcast_retention`, a later

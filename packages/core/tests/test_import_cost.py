@@ -41,6 +41,7 @@ def test_lazily_loaded_worker_modules_create_no_new_logger():
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == "set()\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [

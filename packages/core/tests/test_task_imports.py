@@ -38,6 +38,7 @@ def test_an_unknown_name_is_an_error():
         alkstore_core.TaskReff  # noqa: B018 - the access raises.
 
 
+@pytest.mark.slow
 def test_listing_or_importing_public_names_loads_no_extra_modules():
     """`alkstore_core` imports some of its public names only on first use. `dir(alkstore_core)`
     lists them all without importing `alkstore_core.tasks`. In a program that has already imported

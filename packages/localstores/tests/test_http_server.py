@@ -65,6 +65,7 @@ BAD = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", BAD, ids=lambda body: repr(body[:60]))
 async def test_an_invalid_body_gets_400(served, body):
     """The queue server gets a request with an invalid body, such as broken JSON or an unknown
@@ -236,6 +237,7 @@ async def test_a_body_at_the_limit_is_accepted(served):
     assert reply.startswith(b"HTTP/1.1 200 ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", [b"P", b"POST /queues/jobs HTTP/1.1\r\nHost: x\r\n", None])
 async def test_a_stalled_request_gets_408(served, part):
     """A request that stalls in its headers or body gets 408, and the connection is closed."""
@@ -246,6 +248,7 @@ async def test_a_stalled_request_gets_408(served, part):
     assert "INVALID_INPUT" == json.loads(content)["code"]
 
 
+@pytest.mark.slow
 async def test_a_stalled_pipelined_request_gets_408(served):
     """On one connection, a client sends a complete request and only the start of a second one, and
     then goes silent. The queue server answers the complete request, and then sends 408 for the
@@ -255,6 +258,7 @@ async def test_a_stalled_pipelined_request_gets_408(served):
     assert [b"400", b"408"] == [part[:3] for part in reply.split(b"HTTP/1.1 ")[1:]]
 
 
+@pytest.mark.slow
 async def test_a_408_waits_for_the_previous_response(served, monkeypatch):
     """On one connection, a client sends a complete request and only the start of a second. The
     second request times out while the server is still working on the first. The server sends 200
@@ -277,11 +281,13 @@ async def test_a_408_waits_for_the_previous_response(served, monkeypatch):
     assert b'"done"' in reply
 
 
+@pytest.mark.slow
 async def test_a_silent_connection_is_closed(served):
     """The server closes a connection that never sends a byte, without a response."""
     assert b"" == await served.talk()
 
 
+@pytest.mark.slow
 async def test_an_idle_connection_is_kept(served):
     """The queue server limits how long a request may take to arrive. A client makes one request,
     and then leaves its connection idle for longer than that limit. A second request on the same
@@ -395,6 +401,7 @@ async def test_pipelined_requests_run_in_order(served):
     assert list(range(10)) == [message["payload"]["data"] for message in received]
 
 
+@pytest.mark.slow
 async def test_concurrent_clients_receive_each_message_once(served):
     """Two hundred HTTP clients send messages to one queue and receive from it, all at the same
     time. Each message is delivered exactly once.

@@ -243,6 +243,7 @@ def test_a_failed_sync_after_the_move_reports_the_move(state, monkeypatch):
     assert texts(f"{caught.value.context['backup']}/localqueue.sqlite") == ["a", "b"]
 
 
+@pytest.mark.slow
 def test_the_queue_is_locked_during_migration(state, monkeypatch, spawn):
     """`migrate_legacy` copies a queue as a backup before moving it. During that copy, two other
     processes try to delete the queue's messages, one with sqlite3 and one with Turso. Both fail,

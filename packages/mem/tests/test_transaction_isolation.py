@@ -145,6 +145,7 @@ async def test_a_transaction_without_writes_is_not_replayed(store, statements):
     assert [] == statements
 
 
+@pytest.mark.slow
 async def test_a_transaction_that_is_looked_at_often_is_replayed_once_per_read(store, statements):
     """To serve a read from outside an open transaction, the memory engine undoes the transaction's
     writes and later replays them. A transaction makes 3,000 writes, and is then used after each of

@@ -145,6 +145,8 @@ async def test_pool_timeouts_do_not_add_up(postgres_url, monkeypatch):
         assert ["began"] * 5 + ["ended"] * 5 == events
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.usefixtures("store")
 async def test_a_locked_job_fails_only_its_own_ack(postgres_url, sql):
     """Three concurrent acks are merged into one statement, which times out because another

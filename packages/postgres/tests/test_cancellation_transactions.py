@@ -97,6 +97,8 @@ async def test_a_lost_connection_does_not_reconnect(store, sql):
     assert await sql.fetchval(LOCKED) == 0
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.realtime
 async def test_a_call_that_times_out_releases_its_locks(postgres_url, sql, monkeypatch):
     """A transaction updates a row, which locks it. Its `enqueue_tx` then times out, because another

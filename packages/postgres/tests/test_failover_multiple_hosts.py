@@ -171,6 +171,8 @@ async def test_the_store_never_uses_a_standby(own_server):
         standby.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.realtime
 async def test_a_silent_host_is_skipped_and_not_tried_first_again(postgres_url, silent):
     """When the URL's first host never answers, the store opens on the second, and later connections

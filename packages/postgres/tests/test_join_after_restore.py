@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 
 import psycopg
+import pytest
 from join_clients import connect, done
 
 from alkstore_postgres import PostgresOpts, PostgresStore
@@ -27,6 +28,8 @@ async def test_join_works_after_a_restore(store, postgres_url):
     assert [job_id] == [job.id for job in await store.queue("mail").jobs()]
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_join_and_listen_after_a_restore_and_restart(own_server):
     """While several stores stay open, alkstore's tables are dropped and recreated, as by a restore,
     and the server restarts. The stores can still write in the application's transactions through

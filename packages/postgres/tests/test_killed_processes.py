@@ -1,6 +1,6 @@
 """Processes killed at random under load lose no acknowledged write and repeat none.
 
-`ALKSTORE_STRESS=full` kills for a minute.
+`ALKSTORE_TEST_FULL=1` kills for a minute.
 """
 
 import asyncio
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow
 
 _log = logging.getLogger(__name__)
 
-FULL = os.environ.get("ALKSTORE_STRESS") == "full"
+FULL = bool(os.environ.get("ALKSTORE_TEST_FULL"))
 SECONDS = 60.0 if FULL else 0.0
 KILLS = 10
 """The minimum number of random kills."""

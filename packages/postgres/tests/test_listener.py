@@ -82,6 +82,8 @@ async def test_a_notification_sent_right_after_subscribing_is_received(
             assert Fired.SIGNALLED is await subscription.wait()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_notification_does_not_wake_a_subscription_made_after_it_was_sent(
     signals_on, sql, postgres_url, proxy_to
 ):

@@ -119,6 +119,8 @@ async def test_polling_wakes_a_queue_without_a_listen_url(pooled_url):
         assert "jobs" == (await asyncio.wait_for(wakes.recv(), 10)).channel
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_schedules_fire_through_the_pooler(pooled_url, opts):
     """A store connects through PgBouncer in transaction mode, and has a schedule that is due every
     second. While two `run_schedules` loops run on that store, the schedule's job is enqueued and
@@ -215,6 +217,8 @@ async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settin
     assert "" == caplog.text
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_queue_wakes_arrive_when_pooler_detection_fails(
     postgres_url, pooled_url, monkeypatch
 ):
@@ -268,6 +272,8 @@ async def test_the_store_works_when_a_proxy_rejects_startup_parameters(postgres_
         assert "cache" == (await asyncio.wait_for(wakes.recv(), 10)).channel
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_an_undeclared_pooler_is_detected_on_an_applications_engine(postgres_url, pooled_url):
     """A store uses the application's SQLAlchemy engine, which connects through PgBouncer in
     transaction mode, and `pgbouncer=True` is not set. The store detects the pooler, so
@@ -301,6 +307,8 @@ async def test_notifications_arrive_through_an_undeclared_session_pooler(postgre
     assert "" == caplog.text
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_listen_url_to_a_transaction_pooler_falls_back_to_polling(
     postgres_url, pooled_url, caplog
 ):

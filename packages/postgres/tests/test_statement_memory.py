@@ -3,11 +3,15 @@
 import gc
 import itertools
 
+import pytest
+
 from alkstore_postgres._ops.settling import Shape, statement
 
 PARTS = ("endings", "records", "deletions", "follow_ups", "finished", "copies")
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_cached_statement_variants_share_their_parts():
     """The SQL statement that saves job outcomes has one variant for each combination of its
     optional clauses. To save memory, the variants share the SQLAlchemy objects for those clauses.

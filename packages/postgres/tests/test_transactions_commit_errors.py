@@ -192,6 +192,8 @@ async def test_a_timeout_behind_a_table_lock_sets_not_written(direct, sql, setti
     assert await sql.fetchval(f"SELECT array_agg(attempts) FROM {JOBS}") == [0]
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_locked_row_fails_only_its_own_ack_even_if_another_session_waits_first(
     direct, postgres_url, sql
 ):

@@ -125,6 +125,8 @@ async def test_a_schedule_change_wakes_a_polling_store(polling, other):
     subscription.close()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_polling_scheduler_runs_a_schedule_that_another_store_adds(polling, other):
     """A store polls the database instead of using LISTEN, and runs the scheduler. When a second
     store adds a schedule that is due every second, the scheduler enqueues that schedule's job.
@@ -244,6 +246,8 @@ async def test_the_delay_between_polls_stays_short_in_a_long_outage(tables, monk
     assert max(pauses) + Backoff.LONGEST < 5
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_polling_resumes_after_a_server_restart(own_server):
     """A store polls the database instead of using LISTEN. It waits on a queue and subscribes to a
     stream. Postgres restarts, and a second store then publishes an event. The wait on the queue

@@ -251,8 +251,8 @@ def integrity(path):
 
 @pytest.fixture
 def scaled():
-    """Pick the size of a stress test: `ALKSTORE_STRESS=full` for the long one."""
-    full = os.environ.get("ALKSTORE_STRESS") == "full"
+    """Pick the size of a stress test: `ALKSTORE_TEST_FULL=1` for the long one."""
+    full = bool(os.environ.get("ALKSTORE_TEST_FULL"))
     return lambda default, long: long if full else default
 
 

@@ -8,6 +8,7 @@ REFUSAL = "was open when this process was forked"
 WAYS = ("store", "symbolic link", "hard link", "engine", "sync engine")
 
 
+@pytest.mark.slow
 @pytest.mark.interpreter
 async def test_a_child_cannot_open_a_file_that_was_open_at_the_fork(path, spawn, integrity):
     """A process forks while it has a store open on a SQLite file. The child's attempts to open that
@@ -23,6 +24,7 @@ async def test_a_child_cannot_open_a_file_that_was_open_at_the_fork(path, spawn,
     assert "ok" == integrity()
 
 
+@pytest.mark.slow
 @pytest.mark.interpreter
 @pytest.mark.parametrize("who", ["engine", "sync engine"])
 async def test_a_file_that_an_engine_had_open_is_refused(path, spawn, who):
@@ -37,6 +39,7 @@ async def test_a_file_that_an_engine_had_open_is_refused(path, spawn, who):
     assert '"before"' == await process.expect("parent")
 
 
+@pytest.mark.slow
 @pytest.mark.interpreter
 async def test_a_child_can_open_another_file(path, spawn):
     """A forked child can open a store on a different file than the one that the parent has open."""
@@ -46,6 +49,7 @@ async def test_a_child_can_open_another_file(path, spawn):
     assert '"before" 1 "after"' == await process.expect("parent")
 
 
+@pytest.mark.slow
 @pytest.mark.interpreter
 @pytest.mark.parametrize(
     ("who", "jobs"),

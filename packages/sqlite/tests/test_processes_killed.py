@@ -124,6 +124,7 @@ async def test_jobs_in_flight_in_a_killed_process_come_back(path, sql, spawn):
     assert {2} == {attempts[job_id] for job_id in in_flight}
 
 
+@pytest.mark.slow
 async def test_an_open_store_keeps_writing_after_another_process_is_killed(path, sql, spawn):
     """After another process is killed while writing, a store that was already open can enqueue and
     commit within 2 s.

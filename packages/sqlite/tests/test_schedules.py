@@ -55,6 +55,7 @@ async def starter(spawn, path, time):
     return child
 
 
+@pytest.mark.slow
 async def test_two_processes_fire_each_scheduled_run_once(path, spawn, shared_clock):
     """Two processes run schedulers on one database, which has a schedule that is due every 10 s. A
     fake clock advances 390 s in uneven jumps, some long enough for the leading scheduler's lease to
@@ -86,6 +87,7 @@ async def test_two_processes_fire_each_scheduled_run_once(path, spawn, shared_cl
         assert await store.queue("q").jobs() == []
 
 
+@pytest.mark.slow
 async def test_a_killed_leader_is_replaced_after_its_lease(path, spawn, shared_clock):
     """The scheduler process that holds the leadership lease is killed. A second scheduler does
     nothing until the lease expires, and then takes over and enqueues the missed runs.
@@ -115,6 +117,7 @@ async def _jobs(store, count) -> bool:
     return len(await store.queue("q").jobs()) == count
 
 
+@pytest.mark.slow
 async def test_a_sleeping_scheduler_wakes_for_a_schedule_that_another_process_adds(
     store, path, clock, run, spawn
 ):
@@ -133,6 +136,7 @@ async def test_a_sleeping_scheduler_wakes_for_a_schedule_that_another_process_ad
     await until(lambda: _jobs(store, 1))
 
 
+@pytest.mark.slow
 async def test_a_waiting_scheduler_takes_over_as_soon_as_the_leader_stops(
     store, path, clock, run, spawn
 ):

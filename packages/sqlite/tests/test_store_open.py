@@ -211,6 +211,8 @@ async def test_garbage_is_refused_and_kept(path, garbage):
         assert 1 == await store.queue("work").enqueue("tea")
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_readonly_file_is_an_error_until_it_can_be_written(path, spawn):
     """A store is used on a database file without write permission, and raises an error that says
     "read-only". After the file is made writable, the same store can enqueue a job.
@@ -228,6 +230,8 @@ async def test_a_readonly_file_is_an_error_until_it_can_be_written(path, spawn):
     assert [] == await child.succeed()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_readonly_directory_is_an_error_until_it_can_be_written(tmp_path, spawn):
     """A store's database file does not exist yet, and its directory is read-only. Trying to use the
     store raises an error. After the directory is made writable, the same store can enqueue a job.
@@ -244,6 +248,8 @@ async def test_a_readonly_directory_is_an_error_until_it_can_be_written(tmp_path
     assert [] == await child.succeed()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_full_disk_loses_nothing_that_was_acknowledged(path, spawn, integrity):
     """A process keeps enqueuing while the disk fills up. Once the disk is full, enqueues raise, but
     reading jobs still works. When there is space again, enqueues succeed. In the end, the database

@@ -2,12 +2,15 @@
 
 import asyncio
 
+import pytest
 from bounded_wait import soon
 
 from alkstore_core.streams import EventReceiver
 from alkstore_sqlite import SqliteStore
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_large_events_are_read_a_few_at_a_time(tmp_path):
     """A stream holds five events, three of them several megabytes in size. A subscriber fetches
     them at most two at a time, to limit its memory use. It gets all five in order, including a 9 MB

@@ -54,6 +54,7 @@ async def test_an_idle_store_takes_no_lock_and_writes_nothing(store, path, spawn
         await asyncio.gather(*waiting, return_exceptions=True)
 
 
+@pytest.mark.slow
 async def test_short_lived_receivers_leak_nothing(store, descriptors, receiver_for):
     """A listener, stream subscription or `queue.wakes` iterator is opened 300 times. Each is waited
     on briefly, and then closed or dropped. Threads, file descriptors and Python objects do not pile

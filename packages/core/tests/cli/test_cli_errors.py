@@ -37,6 +37,7 @@ def test_a_missing_cli_extra_prints_the_install_command(missing):
     assert "alkstore needs the extra `cli`: pip install 'alkstore-core[cli]'\n" == done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("missing", ["jinja2", "starlette", "uvicorn"])
 def test_a_missing_web_extra_prints_the_install_command(missing):
     """If a library of the `web` extra is not installed, `alkstore web` exits with status 2, and

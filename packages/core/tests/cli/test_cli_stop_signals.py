@@ -38,6 +38,7 @@ run_until_stopped(work)
 """
 
 
+@pytest.mark.slow
 def test_a_signal_that_does_not_wake_the_event_loop_stops_a_command():
     """An `alkstore` command is waiting in its event loop when a SIGTERM is delivered to another of
     its threads. Such a signal does not itself wake the loop, but the command still stops.
@@ -47,6 +48,7 @@ def test_a_signal_that_does_not_wake_the_event_loop_stops_a_command():
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_second_signal_ends_a_cleanup_that_hangs(number):
     """An `alkstore` command receives SIGINT or SIGTERM, and then hangs while it cleans up. Sending

@@ -32,18 +32,19 @@ def pytest_configure(config):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Let the older releases take turns on the engines, in tests whose data others read on both."""
+    """Make the cases of older releases `slow`, and let marked ones take turns on the engines."""
     for item in items:
+        params = item.callspec.params if hasattr(item, "callspec") else {}
+        if params.get("release", LATEST) != LATEST:
+            item.add_marker(pytest.mark.slow)
         if item.get_closest_marker("one_engine_if_older"):
-            version, engine = item.callspec.params["release"], item.callspec.params["engine"]
+            version, engine = params["release"], params["engine"]
             repeated = ("sqlite", "postgres")[list(RELEASES).index(version) % 2]
             if version != LATEST and engine == repeated:
                 item.add_marker(pytest.mark.repeat)
 
 
-@pytest.fixture(
-    params=[pytest.param(v, marks=() if v == LATEST else pytest.mark.slow) for v in RELEASES]
-)
+@pytest.fixture(params=RELEASES)
 def release(request):
     """Return each earlier release."""
     return RELEASES[request.param]

@@ -28,7 +28,7 @@ def _marks(version, line):
         return []
     is_covered = set(FACTS[version][line]) <= set(FACTS[LATEST].get(line, ()))
     is_repeat = is_covered and not line.startswith(ON_ALL_DATA)
-    return [pytest.mark.slow, pytest.mark.repeat] if is_repeat else [pytest.mark.slow]
+    return [pytest.mark.repeat] if is_repeat else []
 
 
 COMMANDS = [pytest.param(v, line, marks=_marks(v, line)) for v in FACTS for line in FACTS[v]]
@@ -59,6 +59,7 @@ def test_entry_points_of_earlier_releases_still_exist(release):
         assert set(points) <= {f"{e.group} {e.name}" for e in distribution(package).entry_points}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("release", "line"), COMMANDS, indirect=["release"])
 def test_a_command_keeps_its_interface(release, line, request):
     """For each earlier release, a recording lists sample `alkstore` commands with their flags, exit
@@ -70,6 +71,7 @@ def test_a_command_keeps_its_interface(release, line, request):
     assert set(release.recorded("commands")[line]) <= set(probes.command(release, line, url))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("release", "probe"), HTTP, indirect=["release"])
 async def test_an_http_route_keeps_its_interface(release, probe, tmp_path):
     """Each HTTP route of an earlier release still has the method, query parameters, status, content

@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 
 def simulate(*arguments, module="simulator", **environment):
     """Run the simulator, and return what it printed."""
@@ -34,30 +36,29 @@ def simulate(*arguments, module="simulator", **environment):
         ("mem", 200, 8, "--branches --always switch"),
         ("mem", 0, 7, "--holds"),
         ("mem", 40, 4, "--consumers"),
-        pytest.param("mem", 8, 33, "--holds", marks=[pytest.mark.slow, pytest.mark.repeat]),
-        pytest.param("sqlite", 50, 3, "--holds", marks=pytest.mark.slow),
-        pytest.param("postgres", 60, 3, "--holds", marks=pytest.mark.slow),
-        pytest.param("mem", 8, 5, "--conversations", marks=pytest.mark.slow),
-        pytest.param("sqlite", 100, 2, "--conversations", marks=pytest.mark.slow),
-        pytest.param("postgres", 110, 2, "--conversations", marks=pytest.mark.slow),
+        pytest.param("mem", 8, 33, "--holds", marks=pytest.mark.repeat),
+        ("sqlite", 50, 3, "--holds"),
+        ("postgres", 60, 3, "--holds"),
+        ("mem", 8, 5, "--conversations"),
+        ("sqlite", 100, 2, "--conversations"),
+        ("postgres", 110, 2, "--conversations"),
         *(  # This seed repeats its requests, also to a dead job.
-            pytest.param(engine, 618, 1, "--conversations", marks=pytest.mark.slow)
-            for engine in ("mem", "postgres")
+            (engine, 618, 1, "--conversations") for engine in ("mem", "postgres")
         ),
         *(
-            pytest.param(*seeds, "--conversations", marks=[pytest.mark.slow, pytest.mark.repeat])
+            pytest.param(*seeds, "--conversations", marks=pytest.mark.repeat)
             for seeds in [("mem", 13, 67), ("sqlite", 102, 6), ("postgres", 112, 6)]
         ),
-        pytest.param("mem", 240, 30, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
-        pytest.param("mem", 34, 3, "--bursts", marks=pytest.mark.slow),
-        pytest.param("mem", 17, 6, "--bursts --always groups", marks=pytest.mark.slow),
-        pytest.param("mem", 15, 70, "--branches", marks=[pytest.mark.slow, pytest.mark.repeat]),
-        pytest.param("mem", 0, 6, "--replacing", marks=pytest.mark.slow),
-        pytest.param("postgres", 0, 2, "--replacing", marks=pytest.mark.slow),
-        pytest.param("sqlite", 224, 2, "", marks=pytest.mark.slow),
-        pytest.param("sqlite", 226, 6, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
-        pytest.param("postgres", 236, 4, "", marks=pytest.mark.slow),
-        pytest.param("postgres", 240, 4, "", marks=[pytest.mark.slow, pytest.mark.repeat]),
+        pytest.param("mem", 240, 30, "", marks=pytest.mark.repeat),
+        ("mem", 34, 3, "--bursts"),
+        ("mem", 17, 6, "--bursts --always groups"),
+        pytest.param("mem", 15, 70, "--branches", marks=pytest.mark.repeat),
+        ("mem", 0, 6, "--replacing"),
+        ("postgres", 0, 2, "--replacing"),
+        ("sqlite", 224, 2, ""),
+        pytest.param("sqlite", 226, 6, "", marks=pytest.mark.repeat),
+        ("postgres", 236, 4, ""),
+        pytest.param("postgres", 240, 4, "", marks=pytest.mark.repeat),
     ],
 )
 def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count, flags, request):
@@ -79,7 +80,6 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
     assert f"{count} of {count}" in simulate(*arguments, ALKSTORE_TEST_POSTGRES=server)
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_planted_bugs_are_caught():
     """Bugs are planted that lose, repeat or reorder messages, show an older value, miss a job in a
@@ -174,7 +174,6 @@ def test_workflow_held_after_a_crash_has_the_holds_reason_as_its_error(tmp_path)
     assert "logs workflow.held" in log
 
 
-@pytest.mark.slow
 def test_sender_that_cannot_see_the_deadline_is_heard(tmp_path, server_url):
     """A simulated workflow reaches a wait with `timeout=0` while its signal is in an open
     transaction. In a second scenario, the worker freezes before it has saved a deadline, and the
@@ -196,7 +195,6 @@ def test_sender_that_cannot_see_the_deadline_is_heard(tmp_path, server_url):
     assert log.count("-> True") == 2
 
 
-@pytest.mark.slow
 def test_workflow_that_gave_up_a_wait_takes_the_same_path_in_a_replay(tmp_path):
     """A simulated workflow waits for something, such as a signal, but gives up after a time limit
     and runs a fallback step. Later, the workflow is replayed from its saved checkpoints. The replay
@@ -262,7 +260,6 @@ def prefetch_scenarios():
         yield {"tasks": tasks, "events": [backlog, *events]}
 
 
-@pytest.mark.slow
 def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
     """In the simulator, workers lose their database for a while, or return jobs that they claimed
     in advance and never started. Neither event uses up an attempt: no job ever starts as attempt 2.
@@ -275,7 +272,6 @@ def test_outages_and_released_prefetched_jobs_use_no_attempt(tmp_path):
     assert "starts, attempt 2" not in log
 
 
-@pytest.mark.slow
 def test_shared_limit_holds_when_a_job_moves_between_workers():
     """The simulator runs many jobs under a concurrency limit that all workers share. Sometimes one
     worker reserves a place under that limit for a job, but a different worker ends up running the
@@ -285,7 +281,6 @@ def test_shared_limit_holds_when_a_job_moves_between_workers():
     assert "another worker has admitted" in log
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_same_seeds_give_the_same_simulation_log():
     """Two runs of the simulator with the same seeds print the same log."""
@@ -294,7 +289,6 @@ def test_same_seeds_give_the_same_simulation_log():
     assert first == second
 
 
-@pytest.mark.slow
 @pytest.mark.repeat
 def test_log_of_a_job_with_many_runs_stays_within_its_limits(tmp_path):
     """Two simulated workflows log in more runs, or more bytes, than a job keeps. Generated ones are

@@ -105,6 +105,7 @@ def test_invalid_spec_survives_pickling():
     assert (copy.spec, str(copy)) == ("@hourly", str(InvalidSpec("@hourly")))
 
 
+@pytest.mark.slow
 @given(st.text(max_size=20))
 def test_random_text_never_causes_an_unexpected_parser_error(spec):
     """`parse_every` is given schedule specs made of `@every` and random text. The only exception

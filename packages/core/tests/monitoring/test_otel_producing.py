@@ -354,6 +354,7 @@ print(sorted(m for m in sys.modules if m.startswith(("opentelemetry", "prometheu
 """
 
 
+@pytest.mark.slow
 def test_core_does_not_import_telemetry_libraries():
     """Importing `alkstore_core` and its `worker` and `overview` modules loads neither
     `opentelemetry` nor `prometheus_client`.
@@ -373,6 +374,7 @@ for name in ("otel", "prometheus"):
 """
 
 
+@pytest.mark.slow
 def test_a_missing_telemetry_library_names_the_extra_to_install():
     """Importing `alkstore_core.otel` without OpenTelemetry installed raises an error that gives the
     pip command for the missing extra. So does importing `alkstore_core.prometheus` without

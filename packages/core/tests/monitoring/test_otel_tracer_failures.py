@@ -115,6 +115,7 @@ async def handled(store, runs, telemetry, end):
     return None if job is None else (str(job.state), job.run_at >= 1_600, job.last_error)
 
 
+@pytest.mark.slow
 @each_end
 @each_point
 async def test_a_broken_tracer_does_not_change_the_outcome_of_a_job(

@@ -131,6 +131,7 @@ JSON = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(JSON)
 def test_every_json_value_round_trips(value):
     """Any JSON value is decoded with the same types and key order as it was encoded with."""

@@ -73,6 +73,7 @@ def test_non_finite_numbers_are_rejected(number):
             encode_payload(value)
 
 
+@pytest.mark.slow
 def test_payloads_round_trip_without_msgspec():
     """The optional library msgspec speeds up JSON handling. In a process that cannot import
     msgspec, decoding a stored payload and encoding the result gives back the original bytes.

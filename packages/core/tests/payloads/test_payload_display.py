@@ -22,6 +22,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(VALUES)
 def test_payloads_are_indented_like_the_json_module(value):
     """`laid_out` formats a stored payload for display. For any JSON value that is short enough to

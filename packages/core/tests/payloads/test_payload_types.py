@@ -271,6 +271,7 @@ TYPED = st.sampled_from([*LEAVES.items()])
 LOSSY = st.sampled_from([(Refund, LEAVES[Partial]), (Item, LEAVES[Gift]), (Any, LEAVES[bytes])])
 
 
+@pytest.mark.slow
 @seed(1)
 @settings(max_examples=100, deadline=None)
 @given(st.recursive(TYPED, _containers, max_leaves=4), st.data())
@@ -283,6 +284,7 @@ def test_every_well_typed_value_round_trips(typed, data):
     assert structure(encode_payload(value), type(value)) == value
 
 
+@pytest.mark.slow
 @seed(1)
 @settings(max_examples=200, deadline=None)
 @given(st.recursive(TYPED | LOSSY, _unions, max_leaves=4), st.data())

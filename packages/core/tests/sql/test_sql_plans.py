@@ -207,6 +207,7 @@ def skewed(db, put, take):
         db(streams.append, stream, [Entry(b"1")] * 10_000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("analyze", [False, True], ids=["no statistics", "analyzed"])
 @pytest.mark.parametrize("fill", [one_queue, skewed])
 def test_frequent_statements_use_their_indexes(db, put, take, fill, analyze):
@@ -222,6 +223,7 @@ def test_frequent_statements_use_their_indexes(db, put, take, fill, analyze):
     assert {name: steps for name, (_, steps) in PLANS.items()} == found
 
 
+@pytest.mark.slow
 def test_stale_statistics_do_not_change_the_plans(db, put, take):
     """SQLite's `ANALYZE` gathers statistics while 50,000 jobs are ready. All the jobs are then
     claimed, which makes those statistics out of date. Each frequently run SQL statement still gets

@@ -157,6 +157,7 @@ def test_a_batch_ack_skips_jobs_that_were_claimed_again(db, put, take, again):
     assert len(again) == db(queues.ack, "q", [newer.get(claim.id, claim) for claim in claims])
 
 
+@pytest.mark.slow
 def test_40000_claims_can_be_acked_in_one_call(db, put, take):
     """One `ack` call with 40,000 claims deletes all of their jobs."""
     put(*[b"1"] * 40_000)

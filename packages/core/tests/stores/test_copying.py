@@ -293,6 +293,7 @@ async def test_a_claim_made_late_in_the_copy_is_refused(filled, target, engine):
     await refused(filled, target, "live claims", progress=claim_last)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("write", ["publish_tx", "enqueue_tx"])
 async def test_a_source_with_an_open_transaction_is_refused(filled, target, write, clock):
     """While a transaction that has written to a store is still open, `copy_store` from that store
@@ -514,6 +515,7 @@ async def test_a_batch_size_below_1_is_rejected(filled, target, batch):
         await copy_store(filled, target, batch=batch)
 
 
+@pytest.mark.slow
 async def test_fewer_rows_are_read_at_a_time_when_payloads_are_large(
     store, target, monkeypatch, engine
 ):
@@ -558,6 +560,7 @@ def kill_at(engine, moment):
     return seen
 
 
+@pytest.mark.slow
 async def test_a_copy_resumes_correctly_after_an_interruption_at_any_point(filled, clock):
     """`copy_store` is interrupted and then run again. The destination store ends up with the same
     data as after an uninterrupted copy. The test tries an interruption before and after every
@@ -658,6 +661,7 @@ async def opened(*engines):
         await store.close()
 
 
+@pytest.mark.slow
 @given(
     actions=st.lists(ACTIONS, max_size=40),
     kills=st.lists(st.integers(1, 60), max_size=6),

@@ -256,6 +256,7 @@ print("interrupted", interrupted > 20)
 """
 
 
+@pytest.mark.slow
 def test_transactions_stay_atomic_under_random_interrupts():
     """A program runs 600 transactions on a `SyncStore` while Ctrl-C arrives at random moments. Each
     transaction commits either all of its writes or none of them.

@@ -395,6 +395,7 @@ async def test_the_page_is_read_only_by_default(client, dies):
         assert 404 == (await browser.post(path, data={"one": "1"})).status_code
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("prefix", ["/alkstore", "/tools/ä b"])
 async def test_a_mounted_page_stays_below_its_prefix(store, make_app, dies, prefix):
     """The status page is mounted in another application under a prefix such as `/alkstore`. Logging

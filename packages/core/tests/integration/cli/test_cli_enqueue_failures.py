@@ -123,6 +123,7 @@ FULL = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="/dev/full exists only on Linux")
 def test_a_full_disk_on_stdout_reports_the_enqueued_jobs(alkstore, path):
     """`alkstore enqueue` stores jobs, but cannot print their ids because stdout goes to a full
@@ -140,6 +141,7 @@ def test_a_full_disk_on_stdout_reports_the_enqueued_jobs(alkstore, path):
     assert (74, FULL) == alkstore("$A status > /dev/full")
 
 
+@pytest.mark.slow
 def test_a_broken_pipe_reports_the_enqueued_jobs(alkstore, path):
     """`alkstore enqueue --lines` stores a job, but cannot print its id because stdout is a pipe
     that nobody reads any more. The command exits with status 141, and says on stderr that the job
@@ -156,6 +158,7 @@ def test_a_broken_pipe_reports_the_enqueued_jobs(alkstore, path):
     assert 1 == ready(path)
 
 
+@pytest.mark.slow
 def test_closed_standard_streams_fail_before_enqueuing(alkstore, path):
     """`alkstore enqueue --create` is started with its stdout closed. It prints a short error, and
     creates no database. The same happens when it must read its payload from a stdin that is closed

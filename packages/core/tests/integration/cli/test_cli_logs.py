@@ -120,6 +120,7 @@ def test_follow_waits_briefly_for_the_end_of_a_log(do, alkstore, monkeypatch, ha
     assert [(run["state"], len(run["lines"])) for run in runs] == expected
 
 
+@pytest.mark.slow
 def test_only_the_current_run_is_running(do, alkstore, told):
     """A job has crashed before a redrive and after it. The tools show where its third run is."""
 

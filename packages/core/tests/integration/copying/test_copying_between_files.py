@@ -112,6 +112,7 @@ async def test_a_copy_that_is_killed_ten_times_completes(
         assert await handed_out(source) == await handed_out(to) != []
 
 
+@pytest.mark.slow
 async def test_copy_is_refused_while_another_process_publishes(path, elsewhere, spawn_script):
     """Another process keeps publishing stream events to a SQLite store while `copy_store` tries to
     copy that store. The call raises `CopyRefused`, because its source is still in use.

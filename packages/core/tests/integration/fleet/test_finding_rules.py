@@ -397,6 +397,7 @@ async def test_a_paused_task_is_not_to_be_paused_again(site):
     assert commands == {"queue.failing": (), "queue.paused": ("resume t",)}
 
 
+@pytest.mark.slow
 async def test_workflows_that_die_after_several_waits_are_a_warning(site):
     """Most of their runs reach a wait, but no job gets to its end."""
 

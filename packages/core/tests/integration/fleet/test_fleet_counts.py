@@ -91,6 +91,7 @@ async def test_only_the_longest_queues_have_a_partial_count(store, monkeypatch):
     assert counts == [(5, True), (2, False)]
 
 
+@pytest.mark.slow
 @in_memory
 async def test_the_statements_do_not_depend_on_the_failing_tasks(store, fleet, monkeypatch):
     """Thirty failing tasks, plain queues and outboxes cost as many statements as three of each."""

@@ -243,6 +243,7 @@ class TestReporting(WithQuickReports):
 class TestReportContents(OnEveryEngine):
     """What the list of workers, the history and the tracebacks contain."""
 
+    @pytest.mark.slow
     @pytest.mark.repeat_on("sqlite|postgres")
     async def test_a_workers_entry_lists_at_most_a_hundred_jobs(self, app, store, fleet):
         """A worker is running 101 jobs. Its entry in `Fleet.workers` gives their number as 101, but
@@ -325,6 +326,7 @@ class TestReportContents(OnEveryEngine):
         (job,) = await queue.jobs()
         assert (await fleet.job("q", job.id)).status.errors == ()
 
+    @pytest.mark.slow
     async def test_tracebacks_of_a_tasks_dead_job_outlast_seven_days(self, app, fleet, clock):
         """A task's job dies from an exception. Twenty days later, `Fleet.task_job` still returns
         its traceback. By contrast, the tracebacks of jobs in plain queues expire after seven days.

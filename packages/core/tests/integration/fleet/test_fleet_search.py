@@ -74,6 +74,7 @@ async def refs(fleet, *where, **filters):
     return [job.ref for job in await fleet.search(*where, timeout=None, **filters)]
 
 
+@pytest.mark.pooler
 async def test_one_search_covers_every_state(app, store, fleet, invoice, clock):
     """A store has a pending, a running, a cancelled, a dead and a succeeded job. `Fleet.search`
     lists them all, newest first. Filters such as `task`, `state`, `arguments` and `text` each

@@ -79,6 +79,7 @@ async def check_is_clear(site):
     assert await site.page() == ("Nothing needs attention", [])
 
 
+@pytest.mark.slow
 @in_memory
 @pytest.mark.parametrize("name", [*COMMON, *VARIANTS])
 async def test_an_incident_is_reported_until_it_ends(site, name):

@@ -138,6 +138,7 @@ async def test_jobs_with_other_limits_get_a_full_check(rig, options, position):
     assert (await rig.ack()).resumes is None
 
 
+@pytest.mark.pooler
 async def test_worker_runs_backlogs_in_order(store, monkeypatch):
     """A worker uses the shortcut, also on an engine that ignores `Settlement.resumes`."""
     app, seen, acks, with_next = App(store), {0: [], 1: []}, [], Lookahead.with_next

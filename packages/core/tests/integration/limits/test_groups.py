@@ -245,6 +245,7 @@ class TestOnPostgres(OnEveryEngine):
 class TestInMemory(OnEveryEngine):
     """Behaviour that does not depend on the engine."""
 
+    @pytest.mark.slow
     async def test_groups_with_similar_names_are_independent(self, app, hold, started):
         """Twelve groups with similar names, such as "a", "A" and "a/", have three jobs each. The
         first job of every group starts. Whenever a job finishes, the next job of the same group
@@ -431,6 +432,7 @@ class TestInMemory(OnEveryEngine):
                 await until(lambda number=number: number in started)
                 await ref.signal("end")
 
+    @pytest.mark.slow
     async def test_stalled_groups_are_found_among_600_groups(
         self, app, store, clock, hold, started
     ):

@@ -334,6 +334,7 @@ async def test_a_serializable_transaction_reads_only_after_many_copies(
     assert 1 < locks.count(0) == await ref.result() < 12
 
 
+@pytest.mark.slow
 @on_memory
 @pytest.mark.parametrize("shape", ["put back", "in steps", "repeated"])
 async def test_a_retry_pops_the_same_items_beside_steps_and_rollbacks(store, shape):

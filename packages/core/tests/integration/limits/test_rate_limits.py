@@ -109,6 +109,7 @@ class TestRateLimits(WithProbes):
 
             await until(has_started_all)
 
+    @pytest.mark.slow
     async def test_reserved_starts_are_returned(self, app, store):
         """A worker reserves part of a task's generous rate limit in advance, for jobs that it may
         start soon. When the worker is idle or stops, it gives back what it has not used. Only the

@@ -32,6 +32,7 @@ async def lines_of(app, store, function, **options):
 class TestText(WithLogs):
     """Any text can be stored on every engine."""
 
+    @pytest.mark.pooler
     async def test_bad_messages_do_not_fail_the_job(self, app, store, monkeypatch):
         """A job logs text that a database or a formatter rejects. It succeeds with every line."""
         monkeypatch.setattr(log, "propagate", False)

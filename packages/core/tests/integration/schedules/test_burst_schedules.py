@@ -55,6 +55,7 @@ async def save(store, **timing):
 
 
 @all_engines
+@pytest.mark.pooler
 async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
     """Three schedules have runs due, and a killed process still holds the lock that workers
     normally take to fire schedules. Three burst workers start at the same time. Together they run

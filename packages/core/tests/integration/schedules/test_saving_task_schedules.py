@@ -240,6 +240,7 @@ async def test_broken_schedules_are_logged_and_stay_overdue(app, report, store, 
     assert await results(restored, 0) == [(0, 120)] * 55
 
 
+@pytest.mark.slow
 async def test_many_schedules_are_listed_in_name_order(app, report):
     """510 task schedules are saved in reverse order of their names. `App.schedules` returns all of
     them sorted by name. With `after` and `limit`, it returns them in that order, 200 at a time.

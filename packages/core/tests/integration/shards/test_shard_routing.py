@@ -96,6 +96,7 @@ async def test_a_transaction_selects_its_shard(urls):
     await other.close()
 
 
+@pytest.mark.slow
 async def test_identical_servers_are_told_apart(cluster):
     """An App's main store and its shard are on two Postgres servers that were set up identically. A
     job enqueued with `tx=` goes to the server that the given connection belongs to. This still

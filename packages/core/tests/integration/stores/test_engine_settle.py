@@ -358,7 +358,7 @@ async def test_jobs_are_found_without_their_payloads(store, session, clock):
 
 
 @pytest.mark.parametrize("kind", [k for k in KINDS if k.startswith(("raw", "connection"))])
-@pytest.mark.slow_on("asyncpg|psycopg|postgres")
+@pytest.mark.slow
 async def test_settle_commits_with_a_joined_transaction(kind, request, tmp_path, monkeypatch):
     """`settle` saves the outcomes of claimed jobs. With each driver, it is called inside an
     application's transaction, and its changes become visible only at the commit. This works even if

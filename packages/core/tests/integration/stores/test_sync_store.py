@@ -168,6 +168,7 @@ class TestOnSqlite:
             thread.join(5)
         assert [] == [thread.name for thread in left if thread.is_alive()]
 
+    @pytest.mark.slow
     async def test_a_forked_child_is_refused_and_the_parent_works_on(
         self, path, spawn_script, integrity
     ):
@@ -182,6 +183,7 @@ class TestOnSqlite:
         assert [] == await child.succeed()
         assert "ok" == integrity()
 
+    @pytest.mark.slow
     async def test_a_store_opened_after_the_fork_works(self, path, spawn_script, integrity):
         """A process forks three children, and each opens its own `SyncStore` after the fork. The
         parent and all three children can write to the same SQLite file without corrupting it.

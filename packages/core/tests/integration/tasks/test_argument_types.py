@@ -247,6 +247,7 @@ class _Receipt:
     total: Decimal
 
 
+@pytest.mark.slow
 @seed(1)
 @settings(max_examples=200, deadline=None, database=None)
 @given(TYPED, st.data())
@@ -267,6 +268,7 @@ def test_supported_types_survive_a_round_trip(typed, data):
     assert behaviour(received[0]) == behaviour(value) == behaviour(result)
 
 
+@pytest.mark.slow
 @seed(1)
 @settings(max_examples=100, deadline=None, database=None)
 @given(TYPED | st.just((None, UNTYPED)), st.data())

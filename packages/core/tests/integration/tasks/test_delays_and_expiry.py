@@ -68,7 +68,7 @@ def test_enqueue_sync_rounds_times_like_enqueue(url):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.slow_on("asyncpg|psycopg|postgres")
+@pytest.mark.slow
 @pytest.mark.repeat_on("scoped")
 async def test_joined_transactions_round_times_like_enqueue(kind, request, monkeypatch):
     """A task is enqueued with `delay=1` and `expires=10.5` in an application's own transaction, for

@@ -10,6 +10,7 @@ from alkstore_mem.testing import drain
 class TestAsyncDrain(OnEveryEngine):
     """Async tasks in an awaited `drain`."""
 
+    @pytest.mark.pooler
     async def test_jobs_can_await_each_others_results(self, app):
         """The test helper `drain` finishes a chain of three async jobs in which each awaits the
         result of the next.

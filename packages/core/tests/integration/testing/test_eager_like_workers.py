@@ -153,6 +153,7 @@ PROGRAMS = {
 CASES = [(p, o) for p in PROGRAMS for o in OPTIONS if (p, o) != ("workflow", "unique")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("program", "options"), CASES)
 async def test_eager_mode_has_the_same_effects_as_a_worker(program, options):
     """Each of several small applications is run by a real worker, and then in eager mode, where

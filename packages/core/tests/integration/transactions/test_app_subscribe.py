@@ -31,6 +31,7 @@ async def waiting_on(events):
     return task
 
 
+@pytest.mark.pooler
 async def test_subscribers_get_stored_and_new_events(app):
     """Two subscribers, one of them after an offset, each get the stored and the new events in
     order, on any event loop. Neither saves an offset.

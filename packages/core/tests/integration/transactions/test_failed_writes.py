@@ -126,6 +126,7 @@ async def check_every_outcome(store, clock, faulty, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize("url", ["postgres", "pgbouncer"], indirect=True)
 @pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.pooler
 async def test_failed_postgres_write_sets_not_written_and_loses_no_outcome(
     store, url, clock, sql, fault, monkeypatch
 ):

@@ -29,7 +29,7 @@ def url(request, kind):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.slow_on("asyncpg|psycopg|postgres")
+@pytest.mark.slow
 async def test_unique_keys_and_once_follow_a_joined_transaction(kind, url, monkeypatch):
     """An application's transaction enqueues a job with a unique key, and calls `job.once`, which
     returns true unless an earlier call has been committed. After a rollback, a new transaction can

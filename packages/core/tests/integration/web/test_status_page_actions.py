@@ -42,6 +42,7 @@ async def test_redrive_button_of_an_error_group_covers_only_the_jobs_shown(store
     assert (await queue.stats()).ready == 12
 
 
+@pytest.mark.slow
 async def test_rerun_forms_enqueue_a_finished_job_once_each(store, page):
     """The status page has two forms that rerun a finished job: one in the search results, and one
     on the job's own page. Each form enqueues one copy of the job. Submitting the same form again

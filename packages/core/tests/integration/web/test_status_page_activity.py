@@ -4,6 +4,7 @@ import asyncio
 import re
 
 import httpx
+import pytest
 from old_schemas import old_postgres
 from status_page_rig import (
     Page,
@@ -79,6 +80,7 @@ async def test_charts_show_current_backlog_without_a_worker(store, page):
     assert "Mean wait no data" in await page.get("/queue?queue=other")
 
 
+@pytest.mark.slow
 async def test_status_page_works_on_the_schema_of_release_0_1(postgres_url):
     """A Postgres database still has the schema of release 0.1. The status page shows its dead jobs,
     omits the activity charts, and says how to upgrade the schema.

@@ -97,6 +97,7 @@ async def prepare(store, clock, case):
     return ref.id
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 async def test_state_reads_the_same_everywhere(store, clock, case):
     """For each job state, the command line and the status page use the same word. This holds

@@ -121,6 +121,7 @@ async def test_burst_finishes_a_workflow_at_a_removed_wait(tmp_path, monkeypatch
     assert done == [1]
 
 
+@pytest.mark.slow
 async def test_burst_waits_for_the_rate_limit_of_a_group(tmp_path):
     """A burst worker waits for a job that `group_rate_limit` holds back, and
     runs it before it exits.

@@ -1,6 +1,6 @@
 """Workers and consumers on Postgres that are killed, disconnected or lose their lock.
 
-`ALKSTORE_STRESS=full` runs the test of killed workers with more jobs and kills.
+`ALKSTORE_TEST_FULL=1` runs the test of killed workers with more jobs and kills.
 """
 
 import asyncio
@@ -22,7 +22,7 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 
 pytestmark = pytest.mark.slow
 
-FULL = os.environ.get("ALKSTORE_STRESS") == "full"
+FULL = bool(os.environ.get("ALKSTORE_TEST_FULL"))
 JOBS, ENDINGS = (8_000, 40) if FULL else (400, 4)
 VISIBILITY_S = 5
 # Allow for whole-second timestamps, the queue's poll once a second, and a busy machine.

@@ -16,6 +16,7 @@ from alkstore_mem.testing import drain
 class TestGatherAndCall(OnEveryEngine):
     """Children that succeed."""
 
+    @pytest.mark.pooler
     async def test_gather_returns_results_in_the_order_of_the_calls(self, app, store):
         """A parent job gathers 40 children, whose priorities make them run in reverse order.
         `gather` still returns their results in the order of the calls. This works on a worker that

@@ -44,6 +44,7 @@ async def begin(site, body):
     await drain(site.app)
 
 
+@pytest.mark.pooler
 async def test_messages_arrive_once_and_in_order(site, store):
     """Committed messages arrive across waits and replays. An ended job refuses more."""
     await site.start(until_zero)

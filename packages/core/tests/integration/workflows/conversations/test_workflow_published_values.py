@@ -21,6 +21,7 @@ async def stages(job):
     await job.wait_for("go")
 
 
+@pytest.mark.pooler
 async def test_get_is_woken_by_a_step_a_wait_and_the_end(site, monkeypatch):
     """Callers wait for values without the periodic check. One that never comes raises."""
     monkeypatch.setattr(waiters, "RECHECK_S", 1000)

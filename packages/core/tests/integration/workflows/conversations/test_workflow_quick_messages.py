@@ -61,6 +61,7 @@ async def _suspended(store, ref):
 
 
 @pytest.mark.parametrize("plain", [False, True])
+@pytest.mark.pooler
 async def test_requests_and_replies_need_one_run(store, plain):
     """Each reply is visible during the wait. A shutdown suspends the job without an attempt."""
     ref, runs = await _echo(app := App(store), plain=plain)
@@ -119,6 +120,7 @@ class TestEndOfTheWait:
             assert await ref.cancel()
             await reaches(ref, state="cancelled")
 
+    @pytest.mark.slow
     async def test_expiry_ends_the_wait(self, store):
         """The job gives up its claim, although messages could keep it running."""
         ref, runs = await _echo(app := App(store), using={"expires": 3})
@@ -148,6 +150,7 @@ class TestEndOfTheWait:
             await ref.send("in", 7)
             assert (await ref.get("2", timeout=30), len(runs)) == (7, 1)
 
+    @pytest.mark.slow
     async def test_wait_does_not_count_against_the_timeout(self, store):
         """A message that comes after the task's timeout is handled in the same run."""
         ref, runs = await _echo(app := App(store), timeout=1)

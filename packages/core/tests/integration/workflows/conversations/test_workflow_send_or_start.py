@@ -55,6 +55,7 @@ def declare_batch(app):
 class TestOnEngines(OnEveryEngine):
     """Senders beside workers and transactions."""
 
+    @pytest.mark.pooler
     async def test_concurrent_requests_count_once(self, app):
         """Each request is sent twice at once, to a counter that does not exist yet."""
         bind = declare(app)

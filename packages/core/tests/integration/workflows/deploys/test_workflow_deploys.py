@@ -130,6 +130,7 @@ async def listed(store):
     return await anext(Records(store).scan("worker/"), None)
 
 
+@pytest.mark.slow
 async def test_job_resumes_after_the_last_old_worker_stops(store):
     """A job is suspended at a wait, and a rolling deploy removes that wait from the code. The job
     stays suspended as long as a worker with the old code is running. Once that worker stops, a

@@ -1,7 +1,7 @@
 """The sample workflows in `workflow_programs.py` give the same results despite injected faults.
 
-Only a sample of the faults runs by default. Set `ALKSTORE_TEST_ALL_FAULTS=1` and pass `--timeout=0`
-for all of them, which takes several minutes on each engine.
+Only a sample of the faults runs by default. `ALKSTORE_TEST_FULL=1` runs all of them, which takes
+several minutes on each engine.
 """
 
 import os
@@ -20,7 +20,7 @@ from alkstore_core.sync import SyncStore
 from alkstore_mem.testing import eager
 from alkstore_sqlite import prepare_engine
 
-RUNS_ALL = bool(os.environ.get("ALKSTORE_TEST_ALL_FAULTS"))
+RUNS_ALL = bool(os.environ.get("ALKSTORE_TEST_FULL"))
 VARIED = ["ledger", "mail_without_steps", "print_book", "race_in_map", "stop_during_a_step"]
 SAMPLE = list(PROGRAMS) if RUNS_ALL else VARIED
 

@@ -108,6 +108,7 @@ class TestLimits(OnEveryEngine):
         async with running(app):
             await until(gone)
 
+    @pytest.mark.slow
     async def test_job_can_save_at_most_1000_checkpoints(self, app):
         """A job can save 1,000 checkpoints and resume, but one more checkpoint in a later run makes
         it dead.

@@ -68,6 +68,7 @@ async def test_history_is_read_in_full(store):
     assert [each[:2] for each in await records.read_all("a/")] == [each[:2] for each in writes]
 
 
+@pytest.mark.slow
 @on_memory
 async def test_replay_keeps_no_value_that_it_has_returned(store):
     """Parsed values take ten times the memory of their text, so no record may still hold one."""

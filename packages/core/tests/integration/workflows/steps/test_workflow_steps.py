@@ -210,6 +210,7 @@ class TestSavedValues(OnEveryEngine):
 class TestInterruptedSteps(OnEveryEngine):
     """Steps during a shutdown, a cancellation, an outage or an expired claim."""
 
+    @pytest.mark.pooler
     async def test_overlapping_runs_use_the_value_saved_first(self, app, store, clock):
         """A worker stalls inside a step until its claim expires. A second worker takes the job
         over, runs the same step and saves its value. When the first worker's step then returns a

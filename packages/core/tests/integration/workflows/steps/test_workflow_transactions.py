@@ -352,6 +352,7 @@ async def test_sync_step_may_leave_a_transaction_without_writes_open(store, url)
     assert (await ref.status()).state == "succeeded"
 
 
+@pytest.mark.slow
 def test_step_inside_django_atomic_fails_the_job(tmp_path):
     """A task runs a step inside Django's `atomic()`. The job fails, because a later suspension
     would roll back the step's writes while the step stayed saved. The atomic block that Django's
@@ -415,6 +416,7 @@ async def test_lost_commit_uses_no_attempt(store, commits):
     assert (await ref.result(), len(calls)) == (None, 1 if commits else 2)
 
 
+@pytest.mark.slow
 def test_step_runs_in_the_context_of_its_task(tmp_path):
     """An async task overrides Django's language and time zone, and then runs a step whose function
     is a `def`. The step sees the overridden language and time zone. The worker runs in a process

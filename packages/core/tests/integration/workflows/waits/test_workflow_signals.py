@@ -70,6 +70,7 @@ class TestDelivery(OnEveryEngine):
         await ref.result()
 
     @pytest.mark.parametrize("early", [True, False])
+    @pytest.mark.pooler
     async def test_first_signal_wins(self, app, order, early):
         """Two signals with the same name are sent to a job, either before or during its `wait_for`.
         The job gets the first value, and `signal` returns false for the second. `signal` also
