@@ -7,8 +7,10 @@ Hypothesis. So the first call of either one unfreezes the heap for the rest of t
 """
 
 import gc
-from collections.abc import Callable
+from collections.abc import Callable, Generator
 from functools import partial
+
+import pytest
 
 import lazy_gc
 
@@ -24,6 +26,16 @@ def pytest_configure() -> None:
     """Make the functions that search the heap see all of it."""
     for name in ("get_objects", "get_referrers"):
         setattr(gc, name, partial(_unfrozen, getattr(gc, name)))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Pause the collector while pytest creates the objects that will be frozen."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.enable()
 
 
 def pytest_collection_finish() -> None:

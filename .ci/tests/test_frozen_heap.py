@@ -1,5 +1,6 @@
 """Freezing the heap does not change what a test can see."""
 
+import gc
 import subprocess
 import sys
 from pathlib import Path
@@ -23,3 +24,8 @@ def test_searches_find_objects_from_before_the_freeze(search):
     """
     command = [sys.executable, "-c", PROGRAM.format(search=search)]
     subprocess.run(command, cwd=Path(__file__).parents[1], check=True)
+
+
+def test_the_collector_is_on_during_tests():
+    """Under `make`, the plugin pauses the collector only until the tests are collected."""
+    assert gc.isenabled()

@@ -71,6 +71,7 @@ def test_a_wrapper_changes_the_digest():
     assert made(real).digest != made(wrapper).digest
 
 
+@pytest.mark.slow
 def test_a_function_without_source_gets_a_distinct_digest():
     """A contract property's function is created with `exec`, so it has no source file. The
     property still gets a digest (a hash of its code), which differs from that of every real

@@ -35,6 +35,7 @@ def test_searching_by_id_ranges_passes(monkeypatch):
     assert {} == failures(load_harness("mem"), "spi.search.jobs.")
 
 
+@pytest.mark.slow
 def test_the_default_search_methods_pass(monkeypatch):
     """The memory engine's own search methods are replaced with the base class's defaults. It still
     passes the contract properties for searching.

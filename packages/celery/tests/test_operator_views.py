@@ -181,6 +181,8 @@ def test_a_retry_shows_its_attempts_and_error(shop, command):
     assert (2, 1, 1) == (queue.stats.delayed, queue.retrying, summary.retrying)
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_deliveries_and_retries_are_counted_apart(shop, command, monkeypatch):
     """Each retry of a Celery task is a new message. The message for a task's third retry has been
     delivered to a worker once. `Fleet.search` and `alkstore jobs` show two separate counts for that

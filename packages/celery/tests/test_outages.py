@@ -68,6 +68,8 @@ def run(rig, function, **request):
     return tracer("t", (), {}, {"id": "t", "delivery_info": {}, **request})
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("then", ["chord", "chain"])
 def test_a_finished_task_waits_for_the_database(postgres_url, rigs, allow, pauses, then):
     """The database goes down just as a task in a chain or chord finishes. The worker waits for the
@@ -145,6 +147,8 @@ def test_only_workers_wait_out_an_outage(postgres_url, rigs, allow, pauses):
     assert "FAILURE" == backend.get_state("t")
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize(
     "settings",
     [
@@ -172,6 +176,8 @@ def test_explicit_retry_settings_replace_waiting_for_the_database(
     assert ("SUCCESS", []) == (rig.app.AsyncResult("t").state, pauses)
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_buffered_events_are_stored_after_an_outage(postgres_url, rigs, allow, monkeypatch):
     """Five Celery monitoring events are sent while the database is down. The sender does not block,
     but buffers them, and its buffer holds only three. When the database is back, the first three

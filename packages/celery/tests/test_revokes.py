@@ -89,6 +89,8 @@ def test_a_revoke_stays_within_its_control_exchange(url, rigs):
     assert [0, 1] == found
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
     """A Celery task with a countdown of months is revoked, and the revoke is stored in the
     database. A week later, the clean-up of old revokes keeps this one, because the task's message

@@ -210,6 +210,8 @@ def test_a_send_in_a_django_transaction_needs_no_second_connection(server_url, p
         run_django(url, "one connection")
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("is_async", [False, True])
 async def test_the_first_send_needs_no_second_pooled_connection(
     is_async, server_url, postgres_url, tmp_path

@@ -14,6 +14,7 @@ def test_the_store_alone_does_not_load_the_worker():
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == "False\n"
 
 
+@pytest.mark.slow
 def test_names_that_load_on_use_are_listed():
     """`alkstore_core.worker` imports some of its public names only on first use. `dir` still lists
     all of them, and `import *` still provides them.
@@ -27,6 +28,7 @@ def test_names_that_load_on_use_are_listed():
     )
 
 
+@pytest.mark.slow
 def test_lazily_loaded_worker_modules_create_no_new_logger():
     """`alkstore_core.worker` loads some of its modules only on first use. Loading them creates no
     new logger, so logging that is configured right after `import alkstore_core.worker` already

@@ -150,6 +150,7 @@ async def test_the_bearer_scheme_is_case_insensitive(served):
             assert 200 == answer.status
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "path",
     [

@@ -60,6 +60,7 @@ def test_a_version_token_round_trips(key, backend, expires_at):
     assert read_version(version_token(key, backend, expires_at), key) == (backend, expires_at)
 
 
+@pytest.mark.slow
 @given(KEYS, KEYS)
 def test_a_cursor_round_trips(prefix, last_key):
     """`cursor_after` packs a scan's prefix and the last key of a page into one string, from which

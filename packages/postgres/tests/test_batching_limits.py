@@ -32,6 +32,8 @@ def inserts(monkeypatch):
     return sent
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_mixed_batch_stores_what_single_calls_store(postgres_url, sql):
     """Concurrent enqueues with different queues, options and headers share one commit, and store
     the same rows as separate calls do.
@@ -70,6 +72,8 @@ async def test_a_mixed_batch_stores_what_single_calls_store(postgres_url, sql):
                 assert await sql.fetchval(row, alone) == await sql.fetchval(row, merged)
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_traced_calls_share_commits(store, sql):
     """With tracing on, concurrent enqueues and publishes still share a commit, and each job or
     event keeps its own trace context.
@@ -103,6 +107,8 @@ async def test_large_batches_are_split_into_several_inserts(store, sql, inserts,
         assert payloads * 2 == [stored[id_][1:-1].decode() for id_ in ids]
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.usefixtures("store")
 async def test_statement_timeouts_do_not_add_up(postgres_url, sql, inserts, monkeypatch):
     """Thirty concurrent enqueues are merged into batches of three, while another transaction has
@@ -120,6 +126,8 @@ async def test_statement_timeouts_do_not_add_up(postgres_url, sql, inserts, monk
         assert 0 == (await store.queue("q").stats()).ready
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_pool_timeouts_do_not_add_up(postgres_url, monkeypatch):
     """Thirty concurrent `publish` calls are made while a store's only pooled connection is in use.
     They wait for a connection at the same time rather than in turn, so all of them fail after one

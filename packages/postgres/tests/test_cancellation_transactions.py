@@ -39,6 +39,8 @@ async def store(request, postgres_url):
     await engine.dispose()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("how", ["once", "twice", "longer than the rollback waits"])
 async def test_cancelling_consecutive_transactions_leaks_no_lock(store, sql, how, monkeypatch):
     """Two asyncio tasks take turns on a pool of one connection. Each opens a transaction, updates a

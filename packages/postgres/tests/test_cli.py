@@ -88,6 +88,8 @@ async def test_missing_schema_error_names_a_working_command(run, postgres_url):
         assert [] == await store.queues()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_upgrade_times_out_on_a_silent_server(run, postgres_url):
     """`alkstore-postgres upgrade --timeout 0.5` connects to a server that then stops answering. The
     command exits with 2 and prints that it timed out.

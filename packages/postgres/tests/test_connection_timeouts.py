@@ -8,6 +8,8 @@ from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_calls_time_out_when_transactions_hold_the_whole_pool(postgres_url):
     """Open transactions hold every connection in a store's pool. Any further call waits for
     `pool_timeout` and then raises a DatabaseError that mentions `pool_size`. Calls work again once
@@ -27,6 +29,8 @@ async def test_calls_time_out_when_transactions_hold_the_whole_pool(postgres_url
         assert 1 == len(await store.queue("q").enqueue_many([1]))
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_call_blocked_by_a_row_lock_times_out(postgres_url, sql):
     """An ack of a job that another transaction has locked raises after `statement_timeout`, and
     succeeds once the lock is released.

@@ -40,6 +40,8 @@ CALLS = {
 }
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("call", CALLS)
 async def test_the_handle_of_a_lost_job_cannot_change_a_new_job_with_its_id(reissued, call):
     """A failover loses a job that a worker had claimed. A new job is then claimed with the same id

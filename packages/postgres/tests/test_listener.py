@@ -106,6 +106,8 @@ async def test_a_notification_does_not_wake_a_subscription_made_after_it_was_sen
         assert [None, None] == [await pending(subscription) for subscription in fresh]
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize(
     "name",
     [
@@ -141,6 +143,8 @@ async def test_a_notification_reaches_only_the_channel_with_its_exact_name(
     assert {None} == {await pending(other) for other in others}
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_topics_with_the_same_name_do_not_wake_each_other(signals_on, sql, postgres_url):
     """A store subscribes to notifications for four kinds of topic (channel, queue, stream and
     schedules), all with the name "x". A notification is sent for each kind in turn. It wakes only
@@ -187,6 +191,8 @@ async def test_hundreds_of_receivers_share_one_session(store, sql):
         await receiver.close()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_the_listener_unlistens_and_disconnects_when_subscribers_leave(
     signals_on, sql, postgres_url
 ):
@@ -314,6 +320,8 @@ async def test_long_lived_connections_get_keepalives_and_a_name(postgres_url):
     await connection.close()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_idle_session_timeout_does_not_end_the_listener(signals_on, sql, postgres_url):
     """A database has an `idle_session_timeout` of 100 ms. A store's LISTEN connection receives
     nothing for half a second. It is not disconnected, and receives the next notification.

@@ -200,6 +200,8 @@ async def leftovers(pooled_url):
     return found
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("settings", UNDECLARED.values(), ids=UNDECLARED)
 async def test_an_undeclared_transaction_pooler_is_detected(postgres_url, settings, caplog):
     """A store connects through PgBouncer in transaction mode, where LISTEN cannot work, and is not
@@ -338,6 +340,8 @@ async def test_listen_url_can_be_a_query_parameter(postgres_url, pooled_url):
         assert "cache" == (await asyncio.wait_for(wakes.recv(), 10)).channel
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("by", ["command", "stores"])
 async def test_upgrade_through_the_pooler(postgres_url, pooled_url, by, caplog):
     """A schema from release 0.1 is upgraded through PgBouncer, either by `alkstore-postgres

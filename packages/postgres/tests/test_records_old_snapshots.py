@@ -44,6 +44,8 @@ async def pages_read(records, sql):
     )
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize(("rate", "concurrency"), [(None, 5), (Rate(50, 3600), None)])
 async def test_checking_a_limit_does_not_reread_old_row_versions(records, sql, rate, concurrency):
     """A task's rate or concurrency limit is stored in one row. Old versions of that row fill 200

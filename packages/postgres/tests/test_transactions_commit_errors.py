@@ -174,6 +174,8 @@ async def test_a_certain_rollback_sets_not_written(store, sql, action):
     assert (caught.value.not_written, await sql.execute(f"TABLE {JOBS}")) == (True, "SELECT 0")
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("setting", ["statement_timeout", "lock_timeout"])
 async def test_a_timeout_behind_a_table_lock_sets_not_written(direct, sql, setting):
     """Another session has locked the jobs table, so an enqueue and the `release` of a claimed job

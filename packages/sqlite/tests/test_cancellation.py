@@ -31,6 +31,8 @@ async def given_back(store, queue) -> None:
             await asyncio.sleep(0.001)
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("seed", [1, 2])
 async def test_cancelled_bulk_writes_are_atomic(store, seed):
     """An `enqueue_many` or `publish_many` that is cancelled at any moment stores all its rows or
@@ -84,6 +86,8 @@ async def test_a_cancelled_claim_releases_its_jobs(store, form):
     assert 20 == len(await queue.claim_batch("me", 100))
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_claim_cancelled_as_its_result_arrives_releases_its_job(store):
     """An asyncio task calls `claim_one` and is cancelled just as the database hands back a job. The
     caller never receives the job, so the job returns to pending with no attempt used.
@@ -127,6 +131,8 @@ async def test_close_releases_the_jobs_of_cancelled_claims(path):
     assert 10 == len(jobs)
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_cancelled_ack_can_be_repeated(store):
     """Many claimed jobs are acknowledged, and each `ack` call is cancelled at a random moment. The
     jobs whose call did not return are then passed to `ack_batch`. Afterwards the queue is empty.
@@ -151,6 +157,8 @@ async def test_a_cancelled_ack_can_be_repeated(store):
     assert [] == await queue.jobs()
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_cancelled_transactions_are_atomic(store):
     """A transaction enqueues a job and publishes an event. It is cancelled at a random moment,
     which may be during its commit. Either both the job and the event are stored, or neither is.
@@ -175,6 +183,8 @@ async def test_cancelled_transactions_are_atomic(store):
     assert len(returned) < ROUNDS
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_cancelled_begin_releases_the_write_lock(store):
     """Many `begin_tx` calls are cancelled, some while they wait for SQLite's write lock and some
     just as they get it. None keeps the lock: a later transaction can enqueue a job and commit.
@@ -277,6 +287,8 @@ async def test_cancelled_joined_transactions_leave_no_lock(store, path, ways):
     assert [*events, 61] == jobs
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_many_cancelled_calls_leak_no_file_descriptors(store, descriptors):
     """A random mix of store calls, such as enqueues, claims and subscriptions, is cancelled at
     random moments. The process does not accumulate open file descriptors, and the store can still

@@ -104,6 +104,8 @@ async def test_a_driver_error_is_wrapped_in_database_error(connection, run):
     assert "OperationalError" == type(caught.value.__cause__).__name__
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_discarded_sqlalchemy_engines_leak_no_statement_compilers(store, path, ways):
     """A store keeps `Compiler` objects that cache the SQL for connections passed to `store.join`.
     When an application repeatedly creates a SQLAlchemy engine, enqueues through it and discards it,

@@ -106,6 +106,8 @@ LATER = {
 }
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("later", LATER)
 @pytest.mark.parametrize("cause", CAUSES)
 @pytest.mark.parametrize("kind", KINDS)

@@ -60,6 +60,8 @@ async def test_payloads_are_stored_exactly_by_bulk_and_concurrent_writes(store, 
     assert values == [job.payload_as(Any) for job in jobs[: len(values)]]
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 async def test_a_large_payload_is_kept(store):
     """A payload of several megabytes is read back unchanged from a queue and a stream, and `notify`
     accepts it.
@@ -138,6 +140,8 @@ IDENTIFIERS = {
 GOOD = [" x ", "'; DROP TABLE __alkstore_jobs; --", "x" * 255, "☃" * 85, "%_\\", "X", "x\nx"]
 
 
+@pytest.mark.slow
+@pytest.mark.oldest
 @pytest.mark.parametrize("call", NAMES | IDENTIFIERS)
 async def test_bad_names_are_refused_before_any_row(store, everything, call):
     """Every method that takes a name, such as a queue's or a lock's, raises InvalidName and writes

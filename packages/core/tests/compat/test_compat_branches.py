@@ -41,6 +41,7 @@ def refs(release, engine):
     return release.recorded(f"{engine}_branches")["refs"]
 
 
+@pytest.mark.slow
 async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, engine, flows, refs):
     """An earlier release left a database with branching workflows, finished jobs and schedules. The
     current code reads the same values from it as that release did.
@@ -86,6 +87,7 @@ async def test_old_workflows_with_branches_finish_under_the_current_code(flows, 
     assert sorted(label for label in found if "transaction" in found[label]) == sorted(booked)
 
 
+@pytest.mark.slow
 @pytest.mark.one_engine_if_older
 async def test_an_old_job_can_be_rerun(flows, refs, clock):
     """`Fleet.rerun` copies a job that finished or died under an earlier release. The copy runs from
@@ -103,6 +105,7 @@ async def test_an_old_job_can_be_rerun(flows, refs, clock):
     assert ("urgent", 3, HEADERS) == (kept.queue, kept.priority, kept.headers)
 
 
+@pytest.mark.slow
 @pytest.mark.one_engine_if_older
 async def test_schedules_paused_by_an_earlier_release_stay_paused(flows, clock):
     """An earlier release paused two schedules. A current worker enqueues no jobs for them, although

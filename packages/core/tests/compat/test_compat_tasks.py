@@ -96,6 +96,7 @@ async def _failed(ref):
     return (await ref.status()).state == "failed"
 
 
+@pytest.mark.slow
 @each_release
 async def test_old_locks_limits_and_pauses_still_block_jobs(sample):
     """An earlier release left a database with jobs that are blocked by held locks, used-up limits

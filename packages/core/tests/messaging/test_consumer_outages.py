@@ -17,6 +17,7 @@ from alkstore_core._process.timers import Backoff
 from alkstore_core.worker import Outcome, PoisonedEvent, Retry, ending
 
 
+@pytest.mark.slow
 async def test_a_database_outage_does_not_use_up_attempts(engine, store, consume, caplog):
     """A stream consumer opens a transaction for each event, because its handler takes a `TxHandle`.
     Opening it fails three times with a database error. These failures use no attempt, so the event

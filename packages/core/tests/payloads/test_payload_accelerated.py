@@ -43,6 +43,7 @@ def test_numbers_are_encoded_like_the_json_module():
         assert repr(decode_payload(data)) == repr([number])
 
 
+@pytest.mark.slow
 def test_every_character_is_encoded_like_the_json_module():
     """Every Unicode character in a payload's keys and strings is escaped as the json module escapes
     it.

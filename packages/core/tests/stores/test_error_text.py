@@ -84,6 +84,7 @@ def test_a_long_text_is_cut_at_8_kib(error, text):
     assert storable_error(error) == text
 
 
+@pytest.mark.slow
 @given(st.text(st.characters(codec=None), max_size=50))
 def test_storable_error_always_returns_utf8_text_without_nul(error):
     """`storable_error` prepares an error message for storage in a database. For any string, its

@@ -148,6 +148,7 @@ def test_several_threads_may_open_and_close_one_store(engine):
     assert before == threads()
 
 
+@pytest.mark.slow
 def test_closing_ends_calls_of_other_threads(engine):
     """Closing a `SyncStore` makes a call that is in progress in another thread raise `Closed`."""
     store = SyncStore(Store(engine))
@@ -223,6 +224,7 @@ def test_a_queue_keeps_its_sync_store_alive(engine):
     queue._bridge.close()
 
 
+@pytest.mark.slow
 def test_a_store_left_open_is_closed_at_interpreter_exit():
     """A program calls `sys.exit(7)` while a `SyncStore` is open and in use. The store is closed
     automatically, and the program exits with status 7 without printing an error.
@@ -242,6 +244,7 @@ def test_a_store_left_open_is_closed_at_interpreter_exit():
     assert "" == stderr
 
 
+@pytest.mark.slow
 def test_an_uncaught_exception_still_closes_the_store():
     """A program opens a `SyncStore` and then raises an exception that nothing catches. The store is
     closed automatically. The program prints that exception and exits with status 1.
@@ -259,6 +262,7 @@ def test_an_uncaught_exception_still_closes_the_store():
     assert "ZeroDivisionError: the program's own" in stderr
 
 
+@pytest.mark.slow
 def test_sigint_closes_the_store_and_ends_the_program():
     """A program waits for a notification inside a `with` block on a `SyncStore`. On SIGINT, the
     store is closed and the program ends with the usual `KeyboardInterrupt`.
@@ -276,6 +280,7 @@ def test_sigint_closes_the_store_and_ends_the_program():
     assert "KeyboardInterrupt" in stderr
 
 
+@pytest.mark.slow
 def test_calls_from_a_forked_child_are_rejected():
     """In a forked child, every call on the parent's open `SyncStore` raises `DatabaseError`, and
     the parent keeps working.
@@ -311,6 +316,7 @@ def test_calls_from_a_forked_child_are_rejected():
     assert ["DatabaseError True"] * 5 + ["child 0", "parent 1", "closed"] == lines
 
 
+@pytest.mark.slow
 def test_a_store_that_is_opened_after_the_fork_works():
     """A `SyncStore` that was constructed but not opened before a fork can be opened and used in the
     child.

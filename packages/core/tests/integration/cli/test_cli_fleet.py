@@ -97,6 +97,7 @@ def test_run_now_and_cancel_fail_when_repeated(store):
     assert "the end of the pause" in cli("run-now s")
 
 
+@pytest.mark.slow
 def test_commands_show_what_a_live_worker_reports(store, monkeypatch):
     """While a worker is running a job, the `workers` command lists that job, and the `schedules`
     command lists the worker's periodic task. After the job has failed, `jobs --id` shows its

@@ -88,6 +88,7 @@ def test_task_schedules_are_listed_run_and_removed(tmp_path):
         assert fleet.task_schedules() == saved[2:]
 
 
+@pytest.mark.slow
 def test_doctor_reports_late_schedules(tmp_path):
     """When twelve schedules are overdue, `doctor` gives a single warning. It names the most overdue
     schedule and says that 11 more are late.
@@ -111,6 +112,7 @@ def test_doctor_reports_late_schedules(tmp_path):
     assert re.match(r"task schedule 'r-12' was due .* ago \(11 more are late\)", warning)
 
 
+@pytest.mark.slow
 def test_a_schedule_of_an_undeclared_task_gets_a_warning_and_can_be_paused(tmp_path):
     """An overdue schedule belongs to a task that no worker has in its code. `alkstore schedules`
     and `alkstore doctor` both warn that no worker declares the task. After `schedules pause`,

@@ -56,6 +56,7 @@ def test_search_lists_matching_jobs_page_by_page(refs):
     assert "no task 'invoce' is known; did you mean 'shop.invoice'?" in cli("search --task invoce")
 
 
+@pytest.mark.slow
 def test_a_rerun_from_a_search_needs_confirmation(refs):
     """`alkstore search --rerun` matches two finished jobs, and asks "Run 2 jobs again?". If the
     user answers no, nothing is enqueued. If the user answers yes, both jobs are enqueued again.

@@ -38,6 +38,7 @@ async def pass_days(store, clock):
     await store._runtime.session().prune_records(1000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
 async def test_a_chain_goes_on_in_the_copy(url):
     """A chain's first job is gone, and its third is held with unread messages. The copy has its

@@ -3,6 +3,7 @@
 import asyncio
 import logging
 
+import pytest
 from click.testing import CliRunner
 
 from alkstore_core import App, Fail, current_job, open_store
@@ -12,6 +13,7 @@ from alkstore_core.fleet import Fleet
 log = logging.getLogger("shop")
 
 
+@pytest.mark.slow
 async def test_logs_are_copied_and_continue(path, postgres_url, caplog):
     """A finished, a dead and a waiting job are copied from SQLite to Postgres. Their logs are the
     same there, and the waiting job adds its new line without repeating the old one.

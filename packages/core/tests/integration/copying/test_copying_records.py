@@ -51,6 +51,7 @@ async def target(clock, tmp_path):
         yield store
 
 
+@pytest.mark.slow
 async def test_records_are_copied_through_every_engine(source, target, postgres_url, clock):
     """Records are the key-value entries in which a store keeps results, checkpoints and pauses.
     `copy_store` copies a memory store to Postgres, and from Postgres to SQLite. Every record

@@ -99,6 +99,7 @@ def test_most_attempts_of_the_latest_minutes_must_fail(url, minutes, running, sp
     assert (found and (found.first - START, found.last - START, *found[2:4])) == spell
 
 
+@pytest.mark.slow
 async def test_failures_are_information_until_they_have_lasted(site):
     """An incident shows at once. One round of failures and a long backoff are not yet certain."""
     await storm(site, backoff=900, max_backoff=900)
@@ -165,6 +166,7 @@ async def test_a_retry_after_a_caught_error_is_a_warning(site, polls, severity):
     assert await codes(site) == [("queue.failing", severity)]
 
 
+@pytest.mark.slow
 async def test_failures_on_an_older_worker_are_reported_without_their_error(site):
     """Such a worker writes only the history, which does not tell a failure from a poll."""
     await storm(site)
@@ -195,6 +197,7 @@ async def test_each_failure_of_a_step_counts_once(site):
     assert registry.get_sample_value(handled, {**labels, "outcome": "retried"}) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["step", "transaction"])
 async def test_steps_that_get_through_on_a_retry_are_no_warning(site, kind):
     """A long workflow has no success in the history, and each of its steps fails once."""
@@ -337,6 +340,7 @@ async def test_a_schedule_is_unlisted_at_its_next_run(site):
     await until(is_unlisted)
 
 
+@pytest.mark.slow
 async def test_a_check_that_fails_is_no_all_clear(site, monkeypatch):
     """It is an error, and comes before the results of the other checks."""
 
@@ -421,6 +425,7 @@ async def test_jobs_that_die_of_their_own_retries_are_a_warning(site):
     assert ("queue.failing", "warning") in await codes(site, max_age=60)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("attempts", [1, 2])
 async def test_failures_that_a_workflow_catches_are_information(site, attempts):
     """Every job succeeds, although two of its steps give up."""
@@ -523,6 +528,7 @@ async def test_a_process_that_waits_to_be_replaced_is_the_cause_of_a_backlog(sit
     assert "are to be replaced once their running jobs end; running now: 1 of" in found.text
 
 
+@pytest.mark.slow
 async def test_a_few_deaths_among_many_waiting_workflows_are_no_warning(site):
     """None can have succeeded yet, so the only jobs that have ended are dead."""
 

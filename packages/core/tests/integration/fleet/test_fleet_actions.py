@@ -89,6 +89,7 @@ async def test_a_backlog_is_cancelled_in_batches(app, store, fleet, pay, monkeyp
     assert (await refs[0].status()).state == (await refs[-1].status()).state == "cancelled"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_a_locked_job_does_not_hold_up_its_batch(store, fleet, pay):
     """Three jobs are pending in Postgres, and an open transaction has locked the row of one.

@@ -160,6 +160,7 @@ async def test_a_consumer_works_without_access_to_records(desk, monkeypatch, cap
     assert "permission denied" in caplog.text
 
 
+@pytest.mark.slow
 @in_memory
 async def test_an_outage_at_the_start_does_not_end_a_pause(desk, monkeypatch):
     """A consumer that cannot read its pause while the database is down waits, and then obeys it."""

@@ -134,6 +134,7 @@ async def test_a_task_with_jobs_is_listed_before_any_worker_has_run(store):
     assert found == [("own", None, 0, 2), ("send", "mail", 0, 1)]
 
 
+@pytest.mark.slow
 async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
     """A periodic task has not run for an hour. A worker then starts with a newer version of the
     same App, from which the task was deleted, so the task is not reported as late. If the worker

@@ -116,6 +116,7 @@ async def test_deeply_nested_arguments_of_a_finished_job_are_shown_as_text(store
     assert "Cannot be shown: it is nested too deep" in await get("jobs")
 
 
+@pytest.mark.slow
 async def test_a_worker_dead_letters_unreadable_jobs(store, clock, get):
     """A task has several jobs whose payloads cannot be decoded, and one valid job. A worker runs
     the valid job. Each of the others ends up dead, with an error that says what is wrong with its

@@ -90,6 +90,7 @@ async def test_an_incident_is_reported_until_it_ends(site, name):
     await check_is_clear(site)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_a_transaction_that_hides_events_is_reported_until_it_ends(site, monkeypatch):
     """Every tool names the stream and the backend whose open transaction holds back its readers."""

@@ -40,6 +40,7 @@ class TestGroupLimits(OnEveryEngine):
                 await counts(store.queue("work"), ready=0, delayed=6 - total)
                 assert sorted(started) == list(range(total))
 
+    @pytest.mark.slow
     async def test_group_rate_limit_applies_to_its_group_only(self, app, store, clock):
         """One group has six jobs and `group_rate_limit="2/100s"`, and another has six jobs and no
         limit. The first group starts at most two jobs in any 100 seconds. The second runs all its

@@ -265,6 +265,7 @@ class TestNamedQueues(OnEveryEngine):
         async with running(app):
             assert [await ref.result(20) for ref in refs] == [7, 7]
 
+    @pytest.mark.slow
     async def test_overlong_queue_name_does_not_hide_jobs_in_another_queue(self, store):
         """A task has a 230-character name, and its App has two named queues. Jobs are stored under
         the name `task@queue`, which would be too long with the first queue's name. A job that is

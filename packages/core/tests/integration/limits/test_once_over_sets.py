@@ -109,6 +109,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.slow
 @on_memory
 @pytest.mark.parametrize("large", [3, 1000])
 @pytest.mark.parametrize("first", [None, "once", "step"])

@@ -83,6 +83,7 @@ class TestRateLimits(WithProbes):
             assert len(gates.started) <= 3
             await until(has_started_all)
 
+    @pytest.mark.slow
     async def test_two_workers_start_exactly_as_many_jobs_as_the_rate_allows(
         self, app, store, clock
     ):

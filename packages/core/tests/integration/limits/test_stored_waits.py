@@ -236,6 +236,7 @@ async def test_wait_reasons_are_reported_on_an_older_schema(engine, request, tmp
         await check_every_wait(store, clock)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_open_transaction_delays_only_the_waiting_jobs_that_it_locks(url, store, clock):
     """Several waiting jobs can now continue, for example because their signal has arrived. An open

@@ -190,6 +190,7 @@ class TestLocks(WithProbes):
         await promote_waiters(records)
         assert await records.get(key)
 
+    @pytest.mark.slow
     async def test_long_backlog_at_one_lock_does_not_stall_another(self, app, store):
         """Two running jobs hold the locks "a" and "b", and 40 more jobs wait for each lock. The job
         that holds "a" finishes. All 40 jobs that waited for "a" then run, although "b" is still

@@ -148,6 +148,7 @@ class TestUniqueJobs(OnEveryEngine):
         assert (answers, first.duplicate, second.id) == ([], False, first.id)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [{}, {"rate_limit": "3/h"}])
 async def test_open_transaction_delays_only_its_jobs(postgres_url, options):
     """Two pending jobs have `unique_until="started"`. An open transaction has locked their unique

@@ -113,6 +113,7 @@ async def test_workflow_in_a_copied_store_gets_its_signal_after_a_clock_correcti
             assert (await ref.status()).state == "succeeded"
 
 
+@pytest.mark.slow
 async def test_a_sleep_ends_although_the_clock_was_set_back(store, clock):
     """`store.sleep_until` is waiting for a moment five seconds away when the store's clock is set
     back by a day. The call still returns after five seconds.

@@ -192,6 +192,7 @@ class TestSavedSchedules(OnEveryEngine):
             await until(lambda: runs)
         assert runs == [(2, 5)]
 
+    @pytest.mark.slow
     async def test_worker_of_only_a_named_queue_fires_schedules(self, store, clock):
         """A saved schedule sends its jobs to the named queue "urgent", which is not the default
         queue of any task. A worker that serves only "urgent" fires the schedule and runs its job.

@@ -51,6 +51,7 @@ async def ready(url):
         return (await store.queue("where").stats()).ready
 
 
+@pytest.mark.slow
 async def test_a_transaction_selects_its_shard(urls):
     """A job enqueued with `tx=` goes to the shard of that transaction's database, for every kind of
     connection. Another App with the same shards can get the job's result from its ref id.

@@ -148,6 +148,7 @@ def test_wait_for_database_variable_accepts_durations(monkeypatch):
     check(read, DURATIONS, BAD_DURATIONS)
 
 
+@pytest.mark.slow
 def test_django_settings_accept_durations_as_text():
     """The durations in Django's `ALKSTORE` setting can be given as text. For invalid text, the
     error names the setting's key and says what is wrong.
@@ -161,6 +162,7 @@ def test_django_settings_accept_durations_as_text():
             assert cause in error
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("option", "column", "accepted", "rejected"),
     [

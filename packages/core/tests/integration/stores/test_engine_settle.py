@@ -424,6 +424,7 @@ async def blocked(sql, count=1):
             await asyncio.sleep(0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", ["ack", "dead", "retry"])
 @pytest.mark.parametrize(
     "change", ["DELETE FROM {}", "UPDATE {} SET attempts = 2", "UPDATE {} SET claimed_at = 1"]

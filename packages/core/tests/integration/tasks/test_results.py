@@ -67,6 +67,7 @@ class TestStatus(OnEveryEngine):
         errors = json.loads(json.dumps(dataclasses.asdict(status)))["errors"]
         assert [error["attempt"] for error in errors] == list(range(3, 28))
 
+    @pytest.mark.slow
     async def test_progress_is_throttled(self, app):
         """However often a job reports progress, at most ten values a second are stored."""
 

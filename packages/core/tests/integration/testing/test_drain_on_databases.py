@@ -71,6 +71,7 @@ async def asyncpg_transaction(url, kind):
             yield await stack.enter_async_context(opened)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["driver", "connection", "session"])
 async def test_the_apps_store_runs_on_the_loop_of_an_asyncpg_connection(postgres_url, kind):
     """An async test makes an App with a URL use the test's asyncpg transaction. The App's own store

@@ -149,6 +149,7 @@ async def test_failed_postgres_write_sets_not_written_and_loses_no_outcome(
         await check_every_outcome(store, clock, faulty, monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_not_written_is_false_after_a_partial_commit(store):
     """A database error's `not_written` flag promises that nothing was stored. An operation has two

@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.interpreter, pytest.mark.drivers]
 
 POSTGRES_ROUTES = [
     "direct",
-    "pooler",
+    pytest.param("pooler", marks=pytest.mark.slow),
     pytest.param("declared pooler", marks=pytest.mark.slow),
     pytest.param("application engine", marks=pytest.mark.slow),
 ]

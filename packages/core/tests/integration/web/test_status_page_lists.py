@@ -42,6 +42,7 @@ def confirmation(page):
     return {"url": page.urls("^act-on-|-group")[0], "ids": ids, **page.once()}
 
 
+@pytest.mark.slow
 async def test_each_count_opens_a_list_of_that_length(store, page, monkeypatch):
     """A store has jobs in every state. Each count agrees with its list, whichever list is open. A
     count that reaches its limit says so, unless the open list has shown that it is exact.

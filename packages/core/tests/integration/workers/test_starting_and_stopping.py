@@ -243,6 +243,7 @@ async def test_the_command_gives_up_on_the_database(site, down):
     assert await site.status() == 3
 
 
+@pytest.mark.slow
 async def test_a_worker_waits_for_its_database(postgres_url, proxy_to, caplog):
     """A worker that starts while Postgres refuses connections logs that it is waiting, and runs the
     pending job once it can connect.

@@ -57,6 +57,7 @@ async def test_a_stopped_process_is_killed(monkeypatch, caplog):
     assert f"process {child.pid} has been stopped" in caplog.text
 
 
+@pytest.mark.slow
 async def test_a_process_paused_with_its_supervisor_survives(monkeypatch):
     """When a worker process and its supervisor are both frozen for a while, the supervisor does not
     kill the process on waking, and the process exits normally.

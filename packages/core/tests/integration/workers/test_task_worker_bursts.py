@@ -17,6 +17,7 @@ from alkstore_sqlite import SqliteStore
 pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("owner", "step"), [(Limiter, "admit"), (Isolation, "before_start")])
 async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch):
     """A burst worker exits once no work is due. Here it has claimed a job, but is slow to start it,
@@ -47,6 +48,7 @@ async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch)
     assert done == ["tea"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["ready", "lapsed"])
 async def test_burst_waits_for_a_job_that_is_not_claimed_yet(state, tmp_path):
     """A burst worker exits once no work is due. Here it is running nothing and is kept from

@@ -67,6 +67,7 @@ class TestBranchLimits:
         status = await site.start(body, decorator)
         assert (status.state, error in status.last_error) == ("failed", True)
 
+    @pytest.mark.slow
     @pytest.mark.parametrize("place", ["alone", "race", "parallel"])
     async def test_full_job_starts_no_new_item(self, site, store, decorator, place):
         """The saved values pass their limit, perhaps beside an endless wait or a second `map`. The

@@ -105,6 +105,7 @@ async def test_the_first_id_works_after_its_records_have_expired(account, store,
     assert not [each async for each in Records(store).scan("passed/")]
 
 
+@pytest.mark.slow
 @on_memory
 async def test_the_cost_does_not_grow_with_the_chain(account, store):
     """Finding the latest job takes as many reads after 30 jobs as after 2, from any of them."""

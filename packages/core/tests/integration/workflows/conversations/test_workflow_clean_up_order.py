@@ -436,6 +436,7 @@ async def test_a_long_wait_is_logged_and_reported(hotel, clock, caplog):
         assert not await findings()
 
 
+@pytest.mark.slow
 @on_memory
 @pytest.mark.parametrize("hangs", [False, True])
 async def test_a_burst_stays_for_the_clean_up_unless_the_step_hangs(hotel, monkeypatch, hangs):

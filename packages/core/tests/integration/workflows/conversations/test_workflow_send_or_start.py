@@ -245,6 +245,7 @@ class TestRules(OnMemory):
         assert not await drain(app)
 
 
+@pytest.mark.slow
 async def test_a_job_that_ends_during_the_call_does_not_get_the_message(
     postgres_store, monkeypatch
 ):

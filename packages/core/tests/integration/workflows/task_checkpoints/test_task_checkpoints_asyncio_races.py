@@ -97,6 +97,7 @@ PATHS = {
 class TestSavedSteps(OnEveryEngine):
     """Replays in which a saved step would win a race that it had lost."""
 
+    @pytest.mark.slow
     @pytest.mark.parametrize(
         ("race", "path"),
         sorted({*((race, "step") for race in RACES), *(("polls", path) for path in PATHS)}),
