@@ -307,6 +307,19 @@ def test_missing_schema_fails_with_advice_until_it_is_created(
 
 
 @pytest.mark.usefixtures("short_wait")
+def test_the_error_names_every_database_that_cannot_be_opened(pooler, empty_url, pooled, make_app):
+    """A transaction is on a shard without tables, while the main database has no free connection.
+    The error gives both reasons, since either could be the transaction's database.
+    """
+    url = through(pooler, empty_url)
+    _, mail = make_app(pooled, shards={"eu": url})
+    with transaction(pooled), transaction(url) as db, pytest.raises(DatabaseError) as raised:
+        mail.using(tx=db).enqueue_sync()
+    raised.match("'main' cannot be opened")
+    raised.match("'eu' cannot be opened.*alkstore-postgres upgrade")
+
+
+@pytest.mark.usefixtures("short_wait")
 async def test_a_missing_schema_does_not_block_the_event_loop(pooler, empty_url, make_app):
     """A database has no alkstore tables, and they cannot be created because a transaction holds
     PgBouncer's only connection. An async enqueue in that transaction waits without blocking the
