@@ -20,7 +20,7 @@ from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._definition.annotations import codec_of
 from alkstore_core.worker._tasks.receivers import WAIT_S
 from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import ask_to_leave
-from alkstore_core.worker._tasks.workflows.engine.signal_defaults import warn_if_unstable
+from alkstore_core.worker._tasks.workflows.engine.signal_defaults import copy_of, warn_if_unstable
 from alkstore_core.worker._tasks.workflows.engine.waits import SENDER_S, note_time, seconds_left
 
 if TYPE_CHECKING:
@@ -224,7 +224,8 @@ def _with_defaults(point: Checkpoint, sent: dict[str, Any], kind: Any) -> tuple[
     Otherwise a default factory, such as one for an id, would run again in every replay.
     """
     codec = codec_of(kind)
-    value = restore_unset(codec.read(sent["value"], place=_place(point)), sent.get("unset"))
+    value = codec.read(copy_of(sent["value"]), place=_place(point))
+    restore_unset(value, sent.get("unset"))
     try:
         return codec.to_json(value), unset_fields(value)
     except CodecError as error:

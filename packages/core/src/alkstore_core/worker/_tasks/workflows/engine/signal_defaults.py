@@ -2,16 +2,19 @@
 
 A default factory, such as one for an id, would otherwise run again in each. The sender's own record
 stays as it is, because other waits can read it with other types.
+
+A class can change the JSON that it is built from, so each decode gets a copy. Only the first decode
+decides whether a signal fits its type. The others, and comparisons, may raise anything.
 """
 
 from __future__ import annotations
 
 import contextlib
+import json
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._codec.fields import difference
+from alkstore_core._codec.fields import aliases_of, difference, has_fields, is_array, state_of
 from alkstore_core._codec.unset import restore_unset, unset_fields
-from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_payload
 
 if TYPE_CHECKING:
@@ -32,14 +35,15 @@ def with_defaults(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) ->
     value, saved = _decoded(point, codec, sent), point.get("completed")
     # A corrected signal has replaced the one that the record may be for.
     if saved is None or saved["of"] != point.token:
-        saved = _save(point, codec, sent)
+        may_lack = codec.is_annotated and not _is_complete(sent["value"], value)
+        saved = _save(point, codec, sent) if may_lack else None
     if saved is None:
         return value
-    with contextlib.suppress(CodecError):  # A deploy may have changed the type.
+    with contextlib.suppress(Exception):  # A deploy may have changed the type.
         if difference(completed := _decoded(point, codec, saved), value) is None:
             return value
         # Leave constant defaults to the class, because JSON can change their types.
-        with contextlib.suppress(CodecError):
+        with contextlib.suppress(Exception):
             data = _merged(sent["value"], saved["value"], codec.to_json(value))
             least = _decoded(point, codec, saved | {"value": data})
             if difference(completed, least) is None:
@@ -48,28 +52,51 @@ def with_defaults(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) ->
     return value
 
 
+def copy_of(data: Any) -> Any:
+    """Copy parsed JSON, which may be nested too deep for `copy.deepcopy`."""
+    return json.loads(json.dumps(data))
+
+
+def _is_complete(sent: Any, value: Any) -> bool:
+    """Return whether `sent` clearly has every field of `value`, without building a class again."""
+    pending = [(sent, value)]
+    while pending:
+        data, part = pending.pop()
+        if isinstance(data, dict):
+            if has_fields(kind := part.__class__):
+                names = aliases_of(kind)
+                data, part = {names.get(key, key): v for key, v in data.items()}, state_of(part)
+            if not isinstance(part, dict) or any(str(key) not in data for key in part):
+                return False
+            pending += [(data[str(key)], each) for key, each in part.items()]
+        elif isinstance(data, list) and any(isinstance(each, dict | list) for each in data):
+            if not is_array(part) or len(part) != len(data):
+                return False
+            pending += zip(data, part, strict=True)
+    return True
+
+
 def _decoded(point: Checkpoint, codec: ValueCodec, saved: dict[str, Any]) -> Any:
     place = f"a signal to task {point.workflow.task.name!r}"
-    return restore_unset(codec.decode_checkpoint(saved["value"], place=place), saved.get("unset"))
+    value = codec.decode_checkpoint(copy_of(saved["value"]), place=place)
+    return restore_unset(value, saved.get("unset"))
 
 
 def _save(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) -> dict[str, Any] | None:
     """Queue the record of a value that lacks some fields, and return its content."""
-    if not codec.is_annotated or not isinstance(sent["value"], dict | list):
-        return None
-    value = _decoded(point, codec, sent)  # Encoding can use up an iterator, so this is a copy.
     try:
-        data = _completed(codec, sent["value"], codec.to_json(value))
-    except CodecError as error:
+        value = _decoded(point, codec, sent)  # Encoding can use up an iterator, so this is a copy.
+        if (data := _completed(codec, sent["value"], codec.to_json(value))) is None:
+            return None
+        text, unset = encode_payload(data).decode(), unset_fields(value)
+    except Exception as error:  # noqa: BLE001 - the signal is still usable as it was sent.
         warn_if_unstable(point, codec, sent["value"], error)
         return None
-    if data is None:
-        return None
-    if point.workflow.size + len(text := encode_payload(data).decode()) + _HEAD > point.max_bytes:
+    if point.workflow.size + len(text) + _HEAD > point.max_bytes:
         warn_if_unstable(point, codec, sent["value"], "they are too large")
         return None
     # Writing now would let other branches overtake this one. `Checkpoint.begin` stores it.
-    point.defer(write := point.write("completed", text, of=point.token, unset=unset_fields(value)))
+    point.defer(write := point.write("completed", text, of=point.token, unset=unset))
     point.workflow.remember((write,))
     return point.get("completed")
 
@@ -79,8 +106,8 @@ def _completed(codec: ValueCodec, sent: Any, whole: Any) -> Any:
     if (merged := _merged(sent, whole)) == sent:
         return None
     # Keep what the type ignores, because a later deploy may read it. An alias can rule that out.
-    with contextlib.suppress(CodecError):
-        if difference(codec.decode(whole), codec.decode(merged)) is None:
+    with contextlib.suppress(Exception):
+        if difference(codec.decode(copy_of(whole)), codec.decode(copy_of(merged))) is None:
             return merged
     return whole
 
@@ -101,7 +128,7 @@ def warn_if_unstable(point: Checkpoint, codec: ValueCodec, sent: Any, error: obj
     """Warn if a type that cannot read its own output, as with a `SecretStr`, has a new default."""
     is_unstable = False
     with contextlib.suppress(Exception):  # An array cannot be compared.
-        is_unstable = bool(codec.decode(sent) != codec.decode(sent))
+        is_unstable = bool(codec.decode(copy_of(sent)) != codec.decode(copy_of(sent)))
     if is_unstable:
         point.workflow.warn_once(
             "workflow.unstable_message",
