@@ -187,8 +187,8 @@ async def test_a_run_that_another_delivery_overtakes_starts_over(store):
 @on_memory
 @pytest.mark.parametrize("seed", ["random", "7"])
 async def test_markers_of_an_earlier_release_are_reported(store, monkeypatch, caplog, seed):
-    """A job has a marker but no order. It gets the sorted order of 0.6, unless a fixed hash seed
-    repeats that of 0.7. Neither that marker nor a repeated name makes it start over.
+    """A job has a marker but no order. Its items have their own hash, so with any seed it keeps
+    the order of 0.7. Neither that marker nor a repeated name makes it start over.
     """
     monkeypatch.setenv("PYTHONHASHSEED", seed)
     app, runs = App(store), []
@@ -201,7 +201,7 @@ async def test_markers_of_an_earlier_release_are_reported(store, monkeypatch, ca
     ref = await credit.enqueue(accounts())
     await put(store, record(keys.once(ref.id, "0"), None, 60, ref.id))
     await drain(app)
-    assert runs == [seed == "random"]
+    assert runs == [False]
     assert "without the order of its set" in caplog.text
 
 

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.set_arguments import Orders
+    from alkstore_core.worker._tasks.workflows.engine.set_arguments import Orders, SetArguments
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -92,10 +92,10 @@ class SavedSets:
                 continue  # A job without checkpoints can have signals and failed attempts.
             self.has_checkpoints = True
 
-    def needs_stable_sets(self, own_hash: int) -> bool:
-        """Return whether built-in sets, with this `SetArguments.hash`, could contradict a run."""
+    def needs_stable_sets(self, own: SetArguments) -> bool:
+        """Return whether the built-in sets of this run could contradict an earlier run."""
         markers = self.markers.values()
-        if not self.has_checkpoints and all(each.get("hash") == own_hash for each in markers):
+        if not self.has_checkpoints and all(each.get("hash") == own.hash for each in markers):
             return False
         if any(each.get("lost") for each in markers):
             self.warn(LOST_TRACK)
@@ -105,8 +105,9 @@ class SavedSets:
             "an earlier release has committed its once() calls without the order of its set "
             "argument; if it numbers them in a loop over that set, check which items they cover",
         )
-        # Release 0.6 sorted the set. The order of the others comes back only with a fixed seed.
-        return not os.environ.get("PYTHONHASHSEED", "").isdigit()
+        # Releases 0.6 and 0.7 store the same markers. Take the sorted order of 0.6 only if the
+        # built-in order of 0.7 is certainly lost: other items may hash alike in every process.
+        return own.all_have_text and not os.environ.get("PYTHONHASHSEED", "").isdigit()
 
     def warn(self, problem: str) -> None:
         """Log that this run may not have the order of an earlier one."""

@@ -110,6 +110,8 @@ class SetArguments:
         self._has_lost_track = False
         self.hash = 0
         """Equal in two runs whose items have the same hashes, so that their sets behave alike."""
+        self.all_have_text = True
+        """Whether the order of every set is known to depend on the hash seed."""
 
     def note(self, name: str, value: Any) -> Any:
         """Note the order of the sets in an argument that has just been decoded, and return it."""
@@ -128,6 +130,7 @@ class SetArguments:
         else:
             items = frozenset(copy)
         self.hash = hash((self.hash, *items))
+        self.all_have_text &= _has_text(items)
         # Rank the items now, because the function may change one.
         self.orders[path] = _positions(list(items))
         return items
@@ -190,6 +193,10 @@ class SetArguments:
                 point.stop(Snooze(0))  # An overlapping delivery of the job has saved its order.
             self._saved.update(stored)
         self._records = max(self._records, number + 1)
+
+
+def _has_text(items: Iterable[Any]) -> bool:
+    return any(type(each) is str or (type(each) is tuple and _has_text(each)) for each in items)
 
 
 def _positions(order: list[Any]) -> list[int]:
