@@ -146,6 +146,8 @@ async def _consume(context: ConsumerContext, attempts: Attempts) -> None:
         # Only a read can fail, and the retrier would be a large part of an event's cost.
         while event := await (events.recv() if events._is_loaded else retrier.call(events.recv)):  # noqa: SLF001
             checkpoint = events._checkpoint  # noqa: SLF001
+            if context.reporter.must_go_first:
+                await context.reporter.wait_for_write()
             if not context.may_continue or not await attempts.handle(checkpoint, event):
                 return
             context.controls.block_at(None)

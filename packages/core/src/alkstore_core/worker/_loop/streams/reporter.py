@@ -25,10 +25,12 @@ if TYPE_CHECKING:
 _log = logging.getLogger("alkstore_core.worker._streams.consumer")
 
 RETRY_S: Final = 2
+WAIT_S: Final = 1
+"""The longest that an event waits for a report."""
 
 
 class Reporter:
-    """Writes a consumer's `Report` in the background. A failed write never holds up an event."""
+    """Writes a consumer's `Report` in the background. No event waits for a write's retry."""
 
     def __init__(
         self, store: Store, keys: ConsumerKeys, lease: Lease, label: str, event: Events
@@ -41,6 +43,10 @@ class Reporter:
         self._outage = OutageLog(outages_of(store), _log, extra, text, label, optional=True)
         self._alarm = Alarm(store)
         self._writing = asyncio.Lock()
+        self._attempted = asyncio.Event()
+        engine = self._records.runtime.engine
+        self._shares_file = engine.single_writer and bool(engine.path)
+        self._is_failing = False
         self._due: float | None = None
         self._pause: Pause | None = None
         self._is_stopped = False
@@ -103,12 +109,35 @@ class Reporter:
         self._is_stopped = True
         self._write_in(0)
 
+    @property
+    def must_go_first(self) -> bool:
+        """Whether to await `wait_for_write` before calling the handler.
+
+        A SQLite transaction of the handler's own cannot write if a report commits after its read.
+        """
+        return (
+            self._shares_file
+            and not self._is_failing
+            and (self._writing.locked() or self._is_due())
+        )
+
+    async def wait_for_write(self) -> None:
+        """Wait until a due or running write has ended, or for `WAIT_S`."""
+        try:
+            async with asyncio.timeout(WAIT_S):
+                while self.must_go_first:
+                    self._attempted.clear()
+                    await self._attempted.wait()
+        except TimeoutError:
+            self._is_failing = True
+
     async def write_in_time(self) -> None:
         """Write the report whenever that is due. Runs until cancelled."""
         while True:
             await self._alarm.wait(self._due)
-            if self._due is not None and self._due <= self._store.mark():
+            if self._is_due():
                 await self.write()
+                self._attempted.set()
 
     async def write(self) -> None:
         """Write any change now. A failure is logged and retried later."""
@@ -137,8 +166,12 @@ class Reporter:
             except AlkstoreError as error:
                 self._outage(error)
             finally:
+                self._is_failing = not is_written
                 if not is_written:
                     self._write_in(RETRY_S)
+
+    def _is_due(self) -> bool:
+        return self._due is not None and self._due <= self._store.mark()
 
     def _state(self) -> Literal["running", "failing", "stopped", "paused"]:
         if self._pause is not None:
