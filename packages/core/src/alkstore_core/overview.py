@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Literal
 from attrs import evolve, field, frozen
 
 from alkstore_core._state.celery_messages import Activity
-from alkstore_core._state.consumer_details import ConsumerDetails, read_details
+from alkstore_core._state.consumer_details import ConsumerDetails, read_details, read_locks
 from alkstore_core._state.pauses import read_paused
 from alkstore_core._state.queue_counts import QueueCounts, read_counts
 from alkstore_core._state.selection import pauses_of, total
@@ -181,10 +181,10 @@ async def stream_overview(store: Store, name: str) -> StreamOverview:
         InvalidName, ReservedName: The stream name is not valid.
 
     """
-    return await _stream(store, name, await store.locks())
+    return await _stream(store, name, await read_locks(store))
 
 
-async def _stream(store: Store, name: str, locks: Sequence[LockInfo]) -> StreamOverview:
+async def _stream(store: Store, name: str, locks: Sequence[LockInfo] | None) -> StreamOverview:
     stream = store.stream(name)
     # Read consumers first, so that a concurrent publish cannot make a lag negative.
     positions = await stream.consumers()

@@ -282,7 +282,7 @@ class JobSource:
         job = await self._runtime.session().get_job(self._name, number)
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("redrive")
-        if job and (group_of(job.headers) or await has_requests(self._runtime.session(), job)):
+        if job and (group_of(job.headers) or await has_requests(self._runtime, job)):
             return await atomically(self._runtime, lambda session: redrive(session, job))
         if job is not None and not ref_of(job) and await is_open(self._runtime.session(), job):
             return await atomically(self._runtime, lambda session: redrive_run(session, job))

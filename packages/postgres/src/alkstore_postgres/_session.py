@@ -387,6 +387,12 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
     async def delete_schedule(self, name: str, *, wake: Sequence[Topic] = ()) -> bool:
         return await self._write(wake, _delete_schedule, name)
 
+    async def has_privilege(self, privilege: str, table: str) -> bool:
+        """See `ChecksPrivileges`."""
+        return await self._driver.run(
+            Mode.READ, privileges.has_privilege, self._schema, privilege, table
+        )
+
 
 class JoinedSession(PostgresSession):
     """A session in the application's transaction, on any supported driver."""

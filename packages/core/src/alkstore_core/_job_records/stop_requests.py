@@ -12,6 +12,7 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 
@@ -21,9 +22,14 @@ def request_keys(job: Job) -> list[str]:
     return sorted({CANCEL_PREFIX + ref_of(job), CANCEL_PREFIX + inbox_of(job)})
 
 
-async def has_requests(session: Session, job: Job) -> bool:
-    """Return whether a job or its chain has been asked to stop."""
-    return bool(ref_of(job) and await optional(session).get_records(request_keys(job)))
+async def has_requests(runtime: Runtime, job: Job) -> bool:
+    """Return whether a job or its chain has a request to stop that this role can delete."""
+    return bool(
+        ref_of(job)
+        and await runtime.role_may("SELECT", "records")
+        and await optional(runtime.session()).get_records(request_keys(job))
+        and await runtime.role_may("DELETE", "records")
+    )
 
 
 async def being_stopped(session: Session, jobs: Iterable[Job]) -> set[str]:

@@ -8,13 +8,14 @@ import logging
 import math
 import time
 import weakref
-from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar, cast
 
 from alkstore_core._runtime.queue_wakes import QueueWakes
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.slot import WriterSlot
 from alkstore_core.spi.compat.adapter import adapter_for, unadapted
+from alkstore_core.support.capabilities import ChecksPrivileges
 from alkstore_core.support.outages import LogsOutages, Outages
 from alkstore_core.support.pacer import Pacer
 from alkstore_core.support.platforms import register_at_fork
@@ -117,6 +118,15 @@ class Runtime:
         if self._loop is not None and asyncio.get_running_loop() is self._loop:
             return self._auto
         raise self._refusal()
+
+    async def role_may(self, privilege: str, table: Literal["records", "locks", "offsets"]) -> bool:
+        """Return whether the database role has a privilege that a call can do without.
+
+        Catching the denial instead would hide outages, and leave a joined transaction aborted.
+        """
+        if not isinstance(self.engine, ChecksPrivileges):
+            return True
+        return bool(await cast("Any", self.session()).has_privilege(privilege, table))
 
     def check_open(self) -> None:
         """Raise unless the store is open. Safe to call from any loop or thread."""

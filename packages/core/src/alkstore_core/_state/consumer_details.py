@@ -54,7 +54,8 @@ class ConsumerDetails:
     * `stopped` at an event that it has given up on.
     * `paused`, once it has finished its current event.
     * `offline` if no worker runs it.
-    * `unknown` if no worker has reported on it, as for a `subscribe` loop.
+    * `unknown` if no worker has reported on it, as for a `subscribe` loop, or if the database role
+      may not read records and locks.
     """
     worker: str | None
     """The worker that runs the consumer, or else the last that did."""
@@ -72,17 +73,25 @@ class ConsumerDetails:
     """Whether no event has had the saved offset yet, so that the consumer skips new events."""
 
 
+async def read_locks(store: Store) -> Sequence[LockInfo] | None:
+    """Return the locks for `read_details`, or `None` if the role may not read consumers' states."""
+    runtime = OptionalRecords(store).runtime
+    if await runtime.role_may("SELECT", "locks") and await runtime.role_may("SELECT", "records"):
+        return await store.locks()
+    return None
+
+
 async def read_details(
     store: Store,
     positions: Sequence[ConsumerPosition],
     bounds: StreamBounds,
-    locks: Sequence[LockInfo],
+    locks: Sequence[LockInfo] | None,
 ) -> tuple[ConsumerDetails, ...]:
     """Describe some consumers of one stream. Read `bounds` after `positions`."""
-    records, held = OptionalRecords(store), {lock.name: lock for lock in locks}
+    records, held = OptionalRecords(store), {lock.name: lock for lock in locks or ()}
     names = [ConsumerKeys(each.stream, each.consumer) for each in positions]
     wanted = [key for keys in names for key in (keys.report, keys.control)]
-    stored = {each.key: each async for each in records.get_many(wanted)}
+    stored = {} if locks is None else {each.key: each async for each in records.get_many(wanted)}
     found, session = [], records.reader()
     for position, keys in zip(positions, names, strict=True):
         offset, lock = position.offset, held.get(keys.lock)
@@ -105,7 +114,9 @@ async def read_details(
                 oldest_unread_at=oldest,
                 paused_at=pause.since if pause else None,
                 failure=failure,
-                is_past_the_end=offset > bounds.last and await is_past_the_end(session, offset),
+                is_past_the_end=offset > bounds.last
+                and await records.runtime.role_may("SELECT", "offsets")
+                and await is_past_the_end(session, offset),
             )
         )
     return tuple(found)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Literal
 
 from attrs import frozen
 
-from alkstore_core._state.consumer_details import read_details
+from alkstore_core._state.consumer_details import read_details, read_locks
 from alkstore_core._store.trims import last_offset
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet import _consumer_actions as actions
@@ -51,7 +51,7 @@ class FleetStreams(FleetAccess):
     async def consumers(self, stream: str | None = None) -> list[ConsumerDetails]:
         """List the consumers of one stream or of all, sorted by stream and name."""
         names = await self._store.streams() if stream is None else [stream]
-        locks, found = await self._store.locks(), list["ConsumerDetails"]()
+        locks, found = await read_locks(self._store), list["ConsumerDetails"]()
         for handle in map(self._store.stream, names):
             if positions := await handle.consumers():
                 found += await read_details(self._store, positions, await handle.bounds(), locks)

@@ -71,7 +71,8 @@ class ChecksPrivileges:
     """An engine on which a denied statement aborts the application's transaction.
 
     Its sessions have `trim_privileges()`, which returns whether their role may read a stream and
-    its offsets, and whether it may write records.
+    its offsets, and whether it may write records. They also have `has_privilege`, which
+    `Runtime.role_may` calls.
     """
 
 

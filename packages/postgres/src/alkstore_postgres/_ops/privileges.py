@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import Boolean, Text, and_, bindparam, func, literal_column, select
 
-from alkstore_core.sql.tables import consumers, events, records
+from alkstore_core.sql.tables import consumers, events, locks, records
 from alkstore_postgres._ops.expressions import sequence_of
 from alkstore_postgres.migrations import qualified
 
@@ -28,6 +28,22 @@ FOR_TRIM = select(
     and_(*(_may("SELECT", table) for table in _READ)),
     and_(*(_may(privilege, "records") for privilege in ("SELECT", "INSERT", "UPDATE"))),
 )
+
+
+HAS_PRIVILEGE = select(
+    func.has_table_privilege(
+        func.to_regclass(bindparam("table", type_=Text)),
+        bindparam("privilege", type_=Text),
+        type_=Boolean,
+    )
+)
+
+
+def has_privilege(schema: str, privilege: str, table: str) -> Op[bool]:
+    """Return whether the role has a privilege on a table. No role has one on a missing table."""
+    name = qualified(schema, (_READ | {"records": records, "locks": locks})[table].name)
+    ((is_granted,),) = (yield HAS_PRIVILEGE, {"table": name, "privilege": privilege}).rows
+    return bool(is_granted)
 
 
 def for_trim(schema: str) -> Op[tuple[bool, bool]]:
