@@ -3,27 +3,17 @@
 from __future__ import annotations
 
 import contextlib
-import inspect
 import time
 from typing import TYPE_CHECKING, Any
 
-from asgiref.sync import async_to_sync
-
 from alkstore_core._attempts.decision import describe, ending_of
-from alkstore_core._attempts.stacks import watch_coroutine
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core.django._backend_hooks import call_around, logging_death_once
 from alkstore_core.django._connections import in_worker
 from alkstore_core.django._results import State, as_json, new_state, to_result, update_state
-from alkstore_core.django._tasks_api import (
-    InvalidTask,
-    Task,
-    TaskContext,
-    task_finished,
-    task_started,
-)
+from alkstore_core.django._tasks_api import InvalidTask, TaskContext, task_finished, task_started
 from alkstore_core.errors import CodecError, DatabaseError
 from alkstore_core.tasks._running.undecodable import undecodable
 from alkstore_core.tasks._stores.stores import call_sync
@@ -61,7 +51,7 @@ def run_task(call: dict[str, Any]) -> Any:
     task_started.send_robust(type(backend), task_result=result)
     context = (TaskContext(task_result=result),) if task.takes_context else ()
     try:
-        value = as_json(call_around(lambda: _call(task, *context, *result.args, **result.kwargs)))
+        value = as_json(call_around(lambda: task.call(*context, *result.args, **result.kwargs)))
     except Snooze:
         save(lambda state: {"status": "READY", "worker_ids": state["worker_ids"][:-1]})
         raise
@@ -82,18 +72,6 @@ def run_task(call: dict[str, Any]) -> Any:
     done = {"status": "SUCCESSFUL", "finished_at": time.time(), "return_value": value}
     task_finished.send_robust(type(backend), task_result=_insist(save, lambda _: done))
     return value
-
-
-def _call(task: Any, /, *args: Any, **kwargs: Any) -> Any:
-    """Do what `Task.call` does, but let the worker sample the stack of an async function."""
-    if type(task).call is not Task.call or not inspect.iscoroutinefunction(task.func):
-        return task.call(*args, **kwargs)
-
-    async def watched() -> Any:
-        watch_coroutine(work := task.func(*args, **kwargs))
-        return await work
-
-    return async_to_sync(watched)()
 
 
 def _insist(save: Callable[..., Any], change: Callable[[State], State]) -> Any:

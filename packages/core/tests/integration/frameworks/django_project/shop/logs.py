@@ -86,7 +86,8 @@ with SyncStore(open_store("sqlite:///a shop.db")) as store, ThreadPoolExecutor()
         assert lines == [name] * (KEEPS != (name == "opposite")), (name, lines)
 
 frames = watching.result()
-assert sorted(frame.function for frame in frames) == sorted(refs), frames
+# The stack of an async function ends at the `async_to_sync` in `Task.call`.
+assert sorted(frame.function for frame in frames) == sorted(refs.keys() - {"awaiting"}), frames
 assert all("released.wait" in linecache.getline(each.file, each.line) for each in frames), frames
 fields = {record.msg: (record.task, record.task_id) for record in heard.buffer}
 assert fields == {name: (f"__main__.{name}", ref) for name, ref in refs.items()}, fields
