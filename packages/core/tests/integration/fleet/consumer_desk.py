@@ -68,7 +68,7 @@ class Desk:
                 return
         except NotSupported:
             while True:
-                consumer._context.controls.check_now()
+                consumer._consumer_context.controls.check_now()
                 await asyncio.sleep(0.05)
 
     async def details(self):

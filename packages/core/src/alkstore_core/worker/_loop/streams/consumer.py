@@ -94,14 +94,14 @@ class Consumer(Runner):
         context = ConsumerContext(
             store, handle, check_label("consumer", name), whole_seconds(lease)
         )
-        self._context, self._lease, self._label = context, context.lease, context.label
+        self._consumer_context, self._lease, self._label = context, context.lease, context.label
         call = EventCalls(context, handler, middlewares, limit := optional_seconds(timeout))
-        self._timeout, self._poll_s = limit, self._lease.seconds / 3
+        self._event_limit_s, self._poll_s = limit, self._lease.seconds / 3
         self._led_until = 0.0
         if limit is not None and call.in_tx and store._runtime.engine.single_writer:  # noqa: SLF001
             # The handler's transaction blocks renewals, so the lease could end before the timeout.
             self._lease.outlast(limit)
-        self._attempts = Attempts(
+        self._event_attempts = Attempts(
             context=context,
             call=call,
             max_attempts=max_attempts,
@@ -115,17 +115,17 @@ class Consumer(Runner):
     @property
     def name(self) -> str:
         """The consumer's name."""
-        return self._context.keys.name
+        return self._consumer_context.keys.name
 
     @property
     def stream(self) -> str:
         """The stream's name."""
-        return self._context.keys.stream
+        return self._consumer_context.keys.stream
 
     @property
     def live(self) -> bool:
         """Whether this consumer is handling events rather than standing by."""
-        return self._context.task is not None and not self._context.is_cut
+        return self._consumer_context.task is not None and not self._consumer_context.is_cut
 
     @property
     def lock(self) -> str:
@@ -133,7 +133,7 @@ class Consumer(Runner):
         return self._lease.name
 
     async def _work(self) -> None:
-        context = self._context
+        context = self._consumer_context
         self._start_helper(self._listen(), may_return=True)
         # The retrier sleeps instead of waiting on `_alarm`. Releasing our own lease sends a
         # notification that rings the alarm, which would cut the backoff short.
@@ -157,8 +157,9 @@ class Consumer(Runner):
 
     def _waits_for_thread(self) -> bool:
         """Return whether the thread of a cancelled handler may still be processing an event."""
-        threads = self._context.threads
-        if self._timeout is not None and self._store.mark() >= self._led_until + self._timeout:
+        threads = self._consumer_context.threads
+        limit = self._event_limit_s
+        if limit is not None and self._store.mark() >= self._led_until + limit:
             threads.abandon()
         return threads.busy > 0
 
@@ -170,18 +171,18 @@ class Consumer(Runner):
             if not self._has_other_work():
                 raise
         finally:
-            self._context.begin()
+            self._consumer_context.begin()
         if self._is_poisoned:
             # The lease is free now, so that a process with new code can try the event.
-            await wait_until_freed(self._context)
-            self._context.begin()
+            await wait_until_freed(self._consumer_context)
+            self._consumer_context.begin()
             self._is_poisoned = False
 
     async def _lead(self) -> None:
         """Handle the stream's events for as long as this consumer holds the lease."""
-        context = self._context
+        context = self._consumer_context
         context.is_cut = False
-        following = context.task = start_task(follow(context, self._attempts))
+        following = context.task = start_task(follow(context, self._event_attempts))
         keeping = start_task(self._lease.keep())
         writers = (
             start_task(context.offsets.save_in_time(), name="save offsets"),
@@ -222,23 +223,23 @@ class Consumer(Runner):
     def _lose(self, following: asyncio.Task[None], keeping: asyncio.Task[str]) -> None:
         error = keeping.exception()
         why = keeping.result() if error is None else f"{type(error).__name__}: {error}"
-        extra = self._context.event("consumer.lock_lost", reason=why)
+        extra = self._consumer_context.event("consumer.lock_lost", reason=why)
         _log.warning("%s: lost its lock (%s); standing by", self._label, why, extra=extra)
-        self._context.is_cut = True
+        self._consumer_context.is_cut = True
         following.cancel(ClaimLost(f"lost the lock of {self._label}: {why}"))
 
     def _halt(self) -> None:
-        self._context.halt()
+        self._consumer_context.halt()
 
     def _cut_all(self) -> None:
-        if (following := self._context.task) is not None and not following.done():
-            self._context.is_cut = True
+        if (following := self._consumer_context.task) is not None and not following.done():
+            self._consumer_context.is_cut = True
             following.cancel("the grace period is over")
 
     async def _listen(self) -> None:
         """Wake this consumer when another one releases the lock, or an operator acts."""
         text = "%s: cannot listen for new events, retrying: %s"
-        outages, extra = outages_of(self._store), self._context.event("wakes.refused")
+        outages, extra = outages_of(self._store), self._consumer_context.event("wakes.refused")
         # It needs the listening connection, which may fail while the database works.
         report = OutageLog(outages, _log, extra, text, self._label, optional=True)
         retrier = Retrier(report, fatal=(NotSupported,))
@@ -250,5 +251,5 @@ class Consumer(Runner):
                     retrier.recovered()
                     while await wakes.recv() is not None:
                         self._alarm.ring()
-                        self._context.controls.check_now()
+                        self._consumer_context.controls.check_now()
                     raise wakes_ended(self._label)
