@@ -2,6 +2,7 @@
 
 import configparser
 import itertools
+import os
 import re
 import sys
 from argparse import Namespace
@@ -11,6 +12,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
+import run_tests
 from run_tests import ROOT, SEPARATE_SUITES, TIERS, selection
 
 TOX = configparser.ConfigParser(interpolation=None)
@@ -86,3 +88,76 @@ def test_every_test_with_a_full_size_runs_at_it():
         if path.parent.name != "compat" and scales.search(path.read_text())
     }
     assert files == set(re.findall(r"\S+\.py", sections()["full-size"]["commands"]))
+
+
+def test_each_target_names_its_tier():
+    """With the wrong tier, a target would pass without most of its tests."""
+    calls = re.findall(r"\n([\w-]+):.*\n\t\$\(call tier,(\w+)", (ROOT / "Makefile").read_text())
+    assert dict(calls) == {"test": "quick", "test-all": "all", "test-release": "release"}
+
+
+def test_ci_runs_every_python():
+    """CI has an environment for each version from Python 3.11 to 3.15."""
+    assert {"lowest", "django6", "mem-py313", "tasks-py314", "newest"} <= listed("ALL")
+
+
+def test_every_test_marked_alone_runs():
+    """The environment `alone` is in both longer tiers, and covers each suite with that marker."""
+    marked = {str(s.relative_to(ROOT)) for s in SUITES if run_tests.select(s, "mark.alone")}
+    commands = sections()["alone"]["commands"]
+    paths = commands.replace("{[testenv]packages}", TOX["testenv"]["packages"]).split()
+    assert marked - {".ci/tests"} <= set(paths)  # This file only mentions the marker.
+    assert "alone" in listed("ALL") & listed("REPEATS")
+
+
+def test_other_parts_of_a_release_fix_their_tier():
+    """A part such as `behaviour` would otherwise select only repeats, and pass with none."""
+    for name in listed("RELEASE") - listed("REPEATS"):
+        for command in sections()[name]["commands"].splitlines():
+            if "{[testenv]pytest" in command and not command.startswith("!lowest:"):
+                assert "--tier all" in command
+
+
+@pytest.fixture
+def run_main(monkeypatch):
+    """Return a function that runs the script for a tier of `make`, with a fake pytest."""
+
+    def run_main(tier, *options, suite="sqlite", status=0):
+        commands = []
+        monkeypatch.setattr(run_tests, "run", lambda command, _: commands.append(command) or status)
+        monkeypatch.setattr(sys, "argv", ["", suite, *options, f"packages/{suite}/tests", "--"])
+        monkeypatch.setenv("ALKSTORE_TEST_TIER", tier)
+        monkeypatch.setenv("TESTS_LAZY_GC", "inherited")
+        return Namespace(status=run_tests.main(), command=commands[0])
+
+    return run_main
+
+
+@pytest.mark.parametrize("tier", TIERS)
+def test_pytest_gets_the_tier_of_make(run_main, tier):
+    """Pytest selects the tier that `make` names, and reports its progress."""
+    assert {f"not alone and {TIERS[tier]}", "progress"} <= set(run_main(tier).command)
+
+
+@pytest.mark.parametrize("tier", TIERS)
+def test_a_failed_test_fails_each_tier(run_main, tier):
+    """The script exits with 1 if pytest does."""
+    assert run_main(tier, status=1).status == 1
+
+
+@pytest.mark.parametrize(("tier", "status"), [("quick", 1), ("all", 1), ("release", 0)])
+def test_only_repeats_may_be_missing(run_main, tier, status):
+    """A run that selects no test fails, unless it looks for a suite's repeats."""
+    assert run_main(tier, status=run_tests.NONE_SELECTED).status == status
+
+
+def test_timing_tests_run_one_at_a_time(run_main):
+    """Tests marked `alone` get no second process."""
+    assert "-n0" in run_main("all", "--alone").command
+
+
+@pytest.mark.parametrize(("suite", "is_lazy"), [("sqlite", False), ("postgres", True)])
+def test_suites_that_check_exits_collect_garbage(run_main, suite, is_lazy):
+    """Child processes keep Python's defaults where a test may look for a leak at exit."""
+    run_main("all", suite=suite)
+    assert bool(os.environ["TESTS_LAZY_GC"]) == is_lazy
