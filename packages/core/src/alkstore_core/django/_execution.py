@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import dataclasses
+import functools
+import inspect
 import time
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._attempts.decision import describe, ending_of
+from alkstore_core._attempts.stacks import watch_coroutine
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
 from alkstore_core._store.joined import JoinedStore
@@ -15,6 +19,7 @@ from alkstore_core.django._connections import in_worker
 from alkstore_core.django._results import State, as_json, new_state, to_result, update_state
 from alkstore_core.django._tasks_api import InvalidTask, TaskContext, task_finished, task_started
 from alkstore_core.errors import CodecError, DatabaseError
+from alkstore_core.tasks._running.log_fields import logging_job
 from alkstore_core.tasks._running.undecodable import undecodable
 from alkstore_core.tasks._stores.stores import call_sync
 from alkstore_core.worker import Fail, Outcome, Retry, Snooze, current_job
@@ -51,6 +56,7 @@ def run_task(call: dict[str, Any]) -> Any:
     task_started.send_robust(type(backend), task_result=result)
     context = (TaskContext(task_result=result),) if task.takes_context else ()
     try:
+        task = _sampled(task)
         value = as_json(call_around(lambda: task.call(*context, *result.args, **result.kwargs)))
     except Snooze:
         save(lambda state: {"status": "READY", "worker_ids": state["worker_ids"][:-1]})
@@ -72,6 +78,25 @@ def run_task(call: dict[str, Any]) -> Any:
     done = {"status": "SUCCESSFUL", "finished_at": time.time(), "return_value": value}
     task_finished.send_robust(type(backend), task_result=_insist(save, lambda _: done))
     return value
+
+
+def _sampled(task: Any) -> Any:
+    """Return a task whose stack the worker can sample, although `Task.call` hides a coroutine.
+
+    A patched `call` would notice the copy, so only a job that keeps its log gets one.
+    """
+    attempt: Any = logging_job()
+    if attempt is None or attempt.run.log is None or not inspect.iscoroutinefunction(task.func):
+        return task
+
+    @functools.wraps(task.func)
+    async def watched(*args: Any, **kwargs: Any) -> Any:
+        watch_coroutine(work := task.func(*args, **kwargs))
+        return await work
+
+    with contextlib.suppress(Exception):  # A subclass or a backend may reject the copy.
+        return dataclasses.replace(task, func=watched)
+    return task
 
 
 def _insist(save: Callable[..., Any], change: Callable[[State], State]) -> Any:

@@ -86,8 +86,9 @@ with SyncStore(open_store("sqlite:///a shop.db")) as store, ThreadPoolExecutor()
         assert lines == [name] * (KEEPS != (name == "opposite")), (name, lines)
 
 frames = watching.result()
-# The stack of an async function ends at the `async_to_sync` in `Task.call`.
-assert sorted(frame.function for frame in frames) == sorted(refs.keys() - {"awaiting"}), frames
+# Without a log, the stack of an async function ends at the `async_to_sync` in `Task.call`.
+shown = [name for name in refs if KEEPS or name != "awaiting"]
+assert sorted(frame.function for frame in frames) == sorted(shown), frames
 assert all("released.wait" in linecache.getline(each.file, each.line) for each in frames), frames
 fields = {record.msg: (record.task, record.task_id) for record in heard.buffer}
 assert fields == {name: (f"__main__.{name}", ref) for name, ref in refs.items()}, fields
