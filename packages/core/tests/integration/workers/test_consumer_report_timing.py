@@ -5,9 +5,11 @@ import contextlib
 import sqlite3
 
 import pytest
+from waiting import until
 
 from alkstore_core import DatabaseError, Retry, StopToken, StreamEvent
 from alkstore_core._store.records import OptionalRecords
+from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Consumer
 from alkstore_core.worker._loop.streams import reporter
 
@@ -67,3 +69,36 @@ async def test_a_failing_report_does_not_hold_up_events(sqlite_store, monkeypatc
     await sqlite_store.stream("s").publish(1)
     async with asyncio.timeout(10):
         await Consumer(sqlite_store, "s", "c", handle).run(stop)
+
+
+async def test_an_event_that_is_skipped_during_the_wait_is_not_handled(sqlite_store, monkeypatch):
+    """A consumer restarts at a failing event, and an operator skips it before the first report."""
+    stop, waiting, calls = StopToken(), asyncio.Event(), []
+    wait_for_write = reporter.Reporter.wait_for_write
+
+    async def handle(event: StreamEvent):
+        calls.append(event.offset)
+        if len(calls) == 1:
+            raise Retry(delay=60)
+        stop.stop()
+
+    async def skip_and_wait(self):
+        if not waiting.is_set():
+            assert await fleet.skip_event("s", "c", 1)
+            waiting.set()
+        await wait_for_write(self)
+
+    async def has_failed():
+        return any(each.failure for each in await fleet.consumers())
+
+    fleet = Fleet(sqlite_store)
+    for number in range(2):
+        await sqlite_store.stream("s").publish(number)
+    first = asyncio.create_task(Consumer(sqlite_store, "s", "c", handle).run(end := StopToken()))
+    await until(has_failed)
+    end.stop()
+    await first
+    before_reports(monkeypatch, waiting.wait)
+    monkeypatch.setattr(reporter.Reporter, "wait_for_write", skip_and_wait)
+    await Consumer(sqlite_store, "s", "c", handle).run(stop)
+    assert calls == [1, 2]

@@ -148,6 +148,11 @@ async def _consume(context: ConsumerContext, attempts: Attempts) -> None:
             checkpoint = events._checkpoint  # noqa: SLF001
             if context.reporter.must_go_first:
                 await context.reporter.wait_for_write()
+            if context.reporter.blocked_at == event.offset:
+                # The event has failed before, so an operator may have skipped it since it was read.
+                context.controls.block_at(event.offset)
+                if await context.controls.must_restart():
+                    return
             if not context.may_continue or not await attempts.handle(checkpoint, event):
                 return
             context.controls.block_at(None)
