@@ -1,7 +1,7 @@
 """The order of a set in a job whose `once` markers come from a release that saved no order."""
 
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 
 import pytest
 from flow_rig import on_memory
@@ -23,6 +23,13 @@ class User:
         return hash(self.id)
 
 
+@dataclass(frozen=True, order=True)
+class Account:
+    """Has another hash in every process."""
+
+    name: str
+
+
 @on_memory
 @pytest.mark.parametrize(
     ("kind", "make", "seed", "is_sorted"),
@@ -30,6 +37,9 @@ class User:
         (User, User, "random", False),
         (timedelta, timedelta, "random", False),
         (datetime, lambda n: datetime.fromtimestamp(n, UTC), "random", False),
+        (date, date.fromordinal, "random", True),
+        (datetime, datetime.fromordinal, "random", True),
+        (Account, lambda n: Account(str(n)), "random", True),
         (str, str, "7", False),
         (str, str, "random", True),
         (tuple[int, str], lambda n: (1, str(n)), "random", True),

@@ -107,7 +107,7 @@ class SavedSets:
         )
         # Releases 0.6 and 0.7 store the same markers. Take the sorted order of 0.6 only if the
         # built-in order of 0.7 is certainly lost: other items may hash alike in every process.
-        return own.all_have_text and not os.environ.get("PYTHONHASHSEED", "").isdigit()
+        return own.all_depend_on_seed() and not os.environ.get("PYTHONHASHSEED", "").isdigit()
 
     def warn(self, problem: str) -> None:
         """Log that this run may not have the order of an earlier one."""

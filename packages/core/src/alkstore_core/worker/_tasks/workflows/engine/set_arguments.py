@@ -12,9 +12,12 @@ and repeat its code, even if it never needs a replay.
 from __future__ import annotations
 
 import json
+from datetime import date, datetime
+from enum import Enum
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from alkstore_core._attempts.exceptions import Snooze
+from alkstore_core._codec.fields import fields_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
@@ -110,8 +113,11 @@ class SetArguments:
         self._has_lost_track = False
         self.hash = 0
         """Equal in two runs whose items have the same hashes, so that their sets behave alike."""
-        self.all_have_text = True
-        """Whether the order of every set is known to depend on the hash seed."""
+        self._noted: list[Iterable[Any]] = []
+
+    def all_depend_on_seed(self) -> bool:
+        """Return whether the order of every set is known to differ between processes."""
+        return all(any(map(_depends_on_seed, items)) for items in self._noted)
 
     def note(self, name: str, value: Any) -> Any:
         """Note the order of the sets in an argument that has just been decoded, and return it."""
@@ -130,7 +136,7 @@ class SetArguments:
         else:
             items = frozenset(copy)
         self.hash = hash((self.hash, *items))
-        self.all_have_text &= _has_text(items)
+        self._noted.append(items)
         # Rank the items now, because the function may change one.
         self.orders[path] = _positions(list(items))
         return items
@@ -195,8 +201,21 @@ class SetArguments:
         self._records = max(self._records, number + 1)
 
 
-def _has_text(items: Iterable[Any]) -> bool:
-    return any(type(each) is str or (type(each) is tuple and _has_text(each)) for each in items)
+def _depends_on_seed(item: Any) -> bool:
+    """Return whether an item's hash is known to differ between processes."""
+    kind: Any = type(item)
+    method = kind.__hash__
+    if method in (tuple.__hash__, frozenset.__hash__):
+        return any(map(_depends_on_seed, item))
+    if method is datetime.__hash__:
+        return item.utcoffset() is None
+    if method in (str.__hash__, bytes.__hash__, date.__hash__, Enum.__hash__):
+        return True
+    try:
+        parts = tuple(getattr(item, f.name) for f in fields_of(kind) or () if f.compared)
+        return any(_depends_on_seed(each) and hash(each) == hash(item) for each in (*parts, parts))
+    except (AttributeError, TypeError):  # A field is unset or unhashable, so the hash is custom.
+        return False
 
 
 def _positions(order: list[Any]) -> list[int]:
