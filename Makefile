@@ -77,6 +77,7 @@ joined = $(shell echo $(1) | tr " " ,)
 
 help: ## List the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
+	@echo 'The test targets take tox environments and pytest options: LEGS=core,mem ARGS="-k backoff"'
 
 demo: $(VENV)/.runtime ## Count the standard library with three workers, one of them killed half way
 	$(BIN)/python docs/examples/stdlib-census/demo.py $(ARGS)

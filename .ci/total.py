@@ -42,6 +42,15 @@ def slowest() -> list[str]:
     return [f"{sum(each):7.1f} s {len(each):4} cases  {name}" for name, each in ranked]
 
 
+def retried() -> list[str]:
+    """Name the tests that passed only on their retry."""
+    return [
+        f"{path.stem} {case.get('name')}"
+        for path in sorted(RESULTS.glob("*.retry"))
+        for case in ET.parse(path).iter("testcase")  # noqa: S314 - our own pytest wrote it
+    ]
+
+
 def left_out(environments: dict[str, Any]) -> list[str]:
     """Describe the skipped tests, databases and environments."""
     reasons = Counter(
@@ -78,9 +87,8 @@ def main() -> int:
         print("Slowest tests:", *lines, sep="\n")
     legs = {path.stem: counts(path) for path in sorted(RESULTS.glob("*.xml"))}
     for name, (passed, failed, skipped) in legs.items():
-        if not (passed or failed or skipped):
-            continue  # no test was selected
-        print(f"{name:32} {passed:6} passed {failed:4} failed {skipped:4} skipped")
+        if passed or failed or skipped:
+            print(f"{name:32} {passed:6} passed {failed:4} failed {skipped:4} skipped")
     environments = {}
     for path in sorted(RESULTS.glob("*.json")):
         environments |= json.loads(path.read_bytes())["testenvs"]
@@ -89,16 +97,19 @@ def main() -> int:
         print(f"{name:32} FAILED")
         for line in lines:
             print(f"    {line}")
-    for path in sorted(RESULTS.glob("*.retry")):
-        for case in ET.parse(path).iter("testcase"):  # noqa: S314 - our own pytest wrote it
-            print(f"FLAKY, passed only on retry: {path.stem} {case.get('name')}")
+    for name in retried():
+        print(f"FLAKY, passed only on retry: {name}")
     for line in left_out(environments):
         print(f"Left out: {line}")
     passed, failed, skipped = (
         (sum(c) for c in zip(*legs.values(), strict=True)) if legs else (0, 0, 0)
     )
+    is_empty = bool(legs) and not (passed or failed or skipped)
+    if is_empty:
+        print("No test was selected. `slow` ones need `make test-all`, and `make test-release`")
+        print("runs only a suite's repeats.")
     print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
-    return 1 if failed or broken or not (passed or environments) else 0
+    return 1 if failed or broken or is_empty or not (passed or environments) else 0
 
 
 if __name__ == "__main__":

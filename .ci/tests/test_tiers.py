@@ -13,6 +13,7 @@ import pytest
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
 import run_tests
+import total
 from run_tests import ROOT, SEPARATE_SUITES, TIERS, selection
 
 TOX = configparser.ConfigParser(interpolation=None)
@@ -161,3 +162,21 @@ def test_suites_that_check_exits_collect_garbage(run_main, suite, is_lazy):
     """Child processes keep Python's defaults where a test may look for a leak at exit."""
     run_main("all", suite=suite)
     assert bool(os.environ["TESTS_LAZY_GC"]) == is_lazy
+
+
+def test_workflows_and_guides_name_existing_environments():
+    """Each `LEGS=` in a workflow or a contributor's guide still works."""
+    patterns = ".github/workflows/*", "*.md", "docs/*/*.md", "packages/core/tests/*/*.md"
+    text = "".join(path.read_text() for each in patterns for path in ROOT.glob(each))
+    named = {name for found in re.findall(r'LEGS="?([\w,-]+)', text) for name in found.split(",")}
+    assert named - sections().keys() == {"repeats"}
+
+
+def test_a_run_without_any_test_fails(tmp_path, monkeypatch, capsys):
+    """A mistyped filter selects no repeat in any suite. tox succeeds, but the summary fails."""
+    monkeypatch.setattr(total, "RESULTS", tmp_path)
+    (tmp_path / "tox.json").write_text('{"testenvs": {"mem": {}}}')
+    assert total.main() == 0
+    (tmp_path / "mem.xml").write_text('<testsuite tests="0"/>')
+    assert total.main() == 1
+    assert "No test was selected" in capsys.readouterr().out

@@ -71,10 +71,13 @@ jobs:
         run: |
           if [ "$RUNNER_OS" = macOS ]; then brew install pgbouncer; else sudo apt-get update && sudo apt-get install -y pgbouncer; fi
       - name: Test the built wheels
-        run: make test LEGS="core,integration,mem,sqlite,postgres,celery,contract-suite,conformance,conformance-sqlite,conformance-postgres"
-      - name: Test the local stores, earlier releases and the slow and timing cases on Linux
+        run: make test-all LEGS=conformance-postgres,contract-suite,core,celery,postgres,conformance-sqlite,sqlite,conformance,mem
+      - name: Run the quick integration tests
+        if: runner.os != 'Linux'
+        run: make test LEGS=integration
+      - name: Run all of them, the local stores, earlier releases and the timing tests
         if: runner.os == 'Linux'
-        run: make test-all LEGS=integration,core,sqlite,postgres,celery,localstores,compat,alone
+        run: make test-all LEGS=integration,compat,localstores,alone
 
   windows:
     runs-on: windows-latest

@@ -24,7 +24,7 @@ jobs:
         with:
           python-version: "3.11"
       - name: Check contents, and that each wheel installs and imports alone
-        run: make test LEGS=wheels
+        run: make test-all LEGS=workspace
       - name: Build
         run: |
           make wheels
