@@ -94,9 +94,12 @@ def _sampled(task: Any) -> Any:
         watch_coroutine(work := task.func(*args, **kwargs))
         return await work
 
-    with contextlib.suppress(Exception):  # A subclass or a backend may reject the copy.
-        return dataclasses.replace(task, func=watched)
-    return task
+    # `copy` and `replace` would validate the copy, which declares it in the place of the task.
+    clone = object.__new__(type(task))
+    state = {each.name: getattr(task, each.name, None) for each in dataclasses.fields(task)}
+    for name, value in {**getattr(task, "__dict__", {}), **state, "func": watched}.items():
+        object.__setattr__(clone, name, value)
+    return clone
 
 
 def _insist(save: Callable[..., Any], change: Callable[[State], State]) -> Any:

@@ -10,6 +10,7 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from importlib import import_module
 from logging.handlers import BufferingHandler
 
 import django
@@ -84,6 +85,10 @@ with SyncStore(open_store("sqlite:///a shop.db")) as store, ThreadPoolExecutor()
             each.message for run in fleet.logs(ref) for each in run.lines if each.logger == "shop"
         ]
         assert lines == [name] * (KEEPS != (name == "opposite")), (name, lines)
+
+# If the sampled copy were declared, each run would wrap the function once more.
+declared = import_module("alkstore_core.django._results").find_task("__main__.awaiting")
+assert declared.func is awaiting.func
 
 frames = watching.result()
 # Without a log, the stack of an async function ends at the `async_to_sync` in `Task.call`.
