@@ -40,6 +40,7 @@ class Account:
         (date, date.fromordinal, "random", True),
         (datetime, datetime.fromordinal, "random", True),
         (Account, lambda n: Account(str(n)), "random", True),
+        (tuple[int, str], lambda n: (n, ""), "random", False),
         (str, str, "7", False),
         (str, str, "random", True),
         (tuple[int, str], lambda n: (1, str(n)), "random", True),

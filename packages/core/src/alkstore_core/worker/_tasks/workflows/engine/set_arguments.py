@@ -210,7 +210,7 @@ def _depends_on_seed(item: Any) -> bool:
     if method is datetime.__hash__:
         return item.utcoffset() is None
     if method in (str.__hash__, bytes.__hash__, date.__hash__, Enum.__hash__):
-        return True
+        return hash(item) != 0  # Empty text has this hash with every seed.
     try:
         parts = tuple(getattr(item, f.name) for f in fields_of(kind) or () if f.compared)
         return any(_depends_on_seed(each) and hash(each) == hash(item) for each in (*parts, parts))
