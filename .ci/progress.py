@@ -27,7 +27,7 @@ class Counter:
         self._path = path
         self._finished = 0
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text("collecting")
+        path.write_text("starting")
 
     def pytest_runtest_logfinish(self) -> None:
         """Count a test."""

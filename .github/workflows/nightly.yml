@@ -86,7 +86,7 @@ jobs:
           python-version: "3.11"
       - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - name: Test the guarantees of tasks at full size
-        run: make test-release LEGS=full-size TMPDIR=/tmp
+        run: make test-release LEGS=full-size
 
   celery:
     runs-on: ubuntu-latest
