@@ -138,6 +138,7 @@ ROWS += [
     _ordered_row("sqlite", "group-enqueue", "SQLite enqueue into a group, sync"),
     _message_row("message", "Postgres, from a message to its step"),
     _message_row("message-400", "Postgres, from the 400th message to its step"),
+    _message_row("message-paced", "Postgres, from a message to its step after a pause"),
     _hosted_order(
         "hosted-message", "Hosted Postgres, from a message to its step", ["dbos"], unit="ms"
     ),

@@ -4,6 +4,7 @@ import asyncio
 import statistics
 import time
 from collections.abc import Callable
+from functools import partial
 from importlib import import_module
 from multiprocessing.connection import Connection
 from queue import SimpleQueue
@@ -53,7 +54,7 @@ def _growth(trial: Trial, children: int, result: Connection) -> None:
     result.send(large / ((before + after) / 2))
 
 
-def _messages(trial: Trial, messages: int, result: Connection) -> None:
+def _messages(trial: Trial, messages: int, result: Connection, *, pause_s: float) -> None:
     handled, delays = SimpleQueue[float](), []
 
     def handle(number: int) -> None:  # noqa: ARG001 - the message
@@ -61,16 +62,17 @@ def _messages(trial: Trial, messages: int, result: Connection) -> None:
 
     send = import_module(trial.adapter).conversation(trial.url, handle)
     for number in range(messages):
-        time.sleep(PAUSE_S)
+        time.sleep(pause_s)
         start = time.perf_counter()
         send(number)
         delays.append(handled.get() - start)
     result.send(1000 * statistics.median(delays[-SAMPLE:]))
 
 
-async def message(trial: Trial, *, count: int) -> float:
+async def message(trial: Trial, *, count: int, pause_s: float = PAUSE_S) -> float:
     """Return the median ms from a send to its step, over the last of `count` messages."""
-    return await asyncio.to_thread(in_process, _messages, trial, min(trial.count(count), count))
+    measure = partial(_messages, pause_s=pause_s)
+    return await asyncio.to_thread(in_process, measure, trial, min(trial.count(count), count))
 
 
 async def steps(trial: Trial) -> float:
