@@ -292,7 +292,7 @@ class JobSource:
     async def purge_dead(self, before: int | datetime | None = None) -> int:
         """Delete all dead jobs, or those that died before a time, and return how many.
 
-        Works in atomic batches of 1,000.
+        Works in atomic batches of 1,000. The time is rounded down to a whole second.
         """
         horizon = None
         if before is not None:
