@@ -59,6 +59,24 @@ async def test_a_default_factory_gives_one_value(site, decorator, how):
 
 
 @on_memory
+async def test_a_null_that_the_class_replaces_gives_one_value(site):
+    """Other nulls stay, or get their constant."""
+
+    @dataclasses.dataclass
+    class Refund:
+        id: uuid.UUID | None
+        currency: str | None
+        note: str | None
+
+        def __post_init__(self):
+            self.id, self.currency = self.id or uuid.uuid4(), self.currency or "EUR"
+
+    nulls = dict.fromkeys(["id", "currency", "note"])
+    await twice(site, noting(site, Refund, dataclasses.astuple), nulls)
+    assert site.effects == [(site.effects[0][0], "EUR", None)] * 2
+
+
+@on_memory
 async def test_a_complete_value_needs_no_further_record(site, store):
     """The sender has given every field, one of them in another form."""
     await twice(site, noting(site, Payment, str), {"cents": "2", "id": uuid.uuid4().hex})

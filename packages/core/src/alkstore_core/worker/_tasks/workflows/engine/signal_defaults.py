@@ -62,6 +62,8 @@ def _is_complete(sent: Any, value: Any) -> bool:
     pending = [(sent, value)]
     while pending:
         data, part = pending.pop()
+        if data is None and part is not None:
+            return False
         if isinstance(data, dict):
             if has_fields(kind := part.__class__):
                 names = aliases_of(kind)
@@ -114,6 +116,8 @@ def _completed(codec: ValueCodec, sent: Any, whole: Any) -> Any:
 
 def _merged(sent: Any, whole: Any, fresh: Any = None) -> Any:
     """Add the fields of `whole` that `sent` lacks, unless `fresh` has them with the same value."""
+    if sent is None and whole != fresh:  # A class can replace a null with its default.
+        return whole
     if isinstance(sent, dict) and isinstance(whole, dict):
         fresh = fresh if isinstance(fresh, dict) else {}
         added = {key: each for key, each in whole.items() if (key, each) not in fresh.items()}
