@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import logging
 from typing import TYPE_CHECKING
 
 from alkstore_core._job_records.ids import inbox_of, ref_of
 from alkstore_core.spi.compat.adapter import optional
+from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import CANCEL_PREFIX
 from alkstore_core.values import JobState
 
@@ -16,6 +18,8 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 
+_log = logging.getLogger("alkstore_core.queues")
+
 
 def request_keys(job: Job) -> list[str]:
     """Return the keys of the requests that apply to a job: its own, and that of its chain."""
@@ -24,12 +28,21 @@ def request_keys(job: Job) -> list[str]:
 
 async def has_requests(runtime: Runtime, job: Job) -> bool:
     """Return whether a job or its chain has a request to stop that this role can delete."""
-    return bool(
+    if not (
         ref_of(job)
         and await runtime.role_may("SELECT", "records")
         and await optional(runtime.session()).get_records(request_keys(job))
-        and await runtime.role_may("DELETE", "records")
+    ):
+        return False
+    if await runtime.role_may("DELETE", "records"):
+        return True
+    _log.warning(
+        "job %d has an earlier request to stop, which can cancel its redrive; grant this role "
+        "DELETE on __alkstore_records, so that a redrive removes such requests",
+        job.id,
+        extra=job_event("redrive.stop_request_kept", job),
     )
+    return False
 
 
 async def being_stopped(session: Session, jobs: Iterable[Job]) -> set[str]:

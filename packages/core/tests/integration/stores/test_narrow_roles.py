@@ -6,14 +6,16 @@ import asyncpg
 import pytest
 
 from alkstore_core import App, Fail
+from alkstore_core._job_records.stop_requests import request_keys
 from alkstore_core._store.joined import JoinedStore
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.overview import stream_overview
 from alkstore_mem.testing import drain
 
 
 @pytest.mark.slow
-async def test_dead_jobs_and_consumers_need_no_other_tables(postgres_store, postgres_url):
+async def test_dead_jobs_and_consumers_need_no_other_tables(postgres_store, postgres_url, caplog):
     """The role redrives, purges and lists consumers, in a transaction that a denial would abort."""
     role, app = f"narrow_{uuid.uuid4().hex}", App(postgres_store)
 
@@ -25,6 +27,8 @@ async def test_dead_jobs_and_consumers_need_no_other_tables(postgres_store, post
     await bad.enqueue()
     await drain(app, collect_errors=True)
     dead, _ = await postgres_store.queue("bad").dead_jobs(5)
+    (key,) = request_keys(dead)
+    await (await Records(postgres_store).writer()).put_records([record(key, None, 60)])
     await postgres_store.stream("s").save_offset("c", 5)
     own = await asyncpg.connect(postgres_url)
     try:
@@ -43,7 +47,9 @@ async def test_dead_jobs_and_consumers_need_no_other_tables(postgres_store, post
             (consumer,) = (await stream_overview(store, "s")).details
             assert (consumer.offset, consumer.state) == (5, "unknown")
             assert await Fleet(store).consumers("s") == [consumer]
+            caplog.clear()
             assert await store.queue("bad").redrive(dead.id)
+            assert ("earlier request to stop" in caplog.text) == (privilege == "DELETE")
             assert await store.queue("bad").purge_dead() == 1
             await own.execute("ROLLBACK")
     finally:
