@@ -9,6 +9,7 @@ from flow_rig import on_memory
 from alkstore_core import App
 from alkstore_core._state import keys
 from alkstore_core._store.records import Records, record
+from alkstore_core.tasks._definition import hashes
 from alkstore_mem.testing import drain
 
 
@@ -50,7 +51,7 @@ async def test_a_set_is_sorted_only_if_its_order_is_lost(
     store, monkeypatch, caplog, kind, make, seed, is_sorted
 ):
     """A job with a bare marker gets the order of 0.7 if that may recur, and else that of 0.6."""
-    monkeypatch.setenv("PYTHONHASHSEED", seed)
+    monkeypatch.setattr(hashes, "SEED_IS_FIXED", seed != "random")
     app, runs, given = App(store), [], set(map(make, range(25, 40)))
 
     @app.task

@@ -14,6 +14,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import Records, record
 from alkstore_core.worker._tasks.workflows.engine import once_orders, set_arguments
+from alkstore_core.tasks._definition import hashes
 from alkstore_mem.testing import drain
 
 SALT = [0]
@@ -190,7 +191,7 @@ async def test_markers_of_an_earlier_release_are_reported(store, monkeypatch, ca
     """A job has a marker but no order. Its items have their own hash, so with any seed it keeps
     the order of 0.7. Neither that marker nor a repeated name makes it start over.
     """
-    monkeypatch.setenv("PYTHONHASHSEED", seed)
+    monkeypatch.setattr(hashes, "SEED_IS_FIXED", seed.isdigit())
     app, runs = App(store), []
 
     @app.task

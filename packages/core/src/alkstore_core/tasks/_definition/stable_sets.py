@@ -8,12 +8,11 @@ from __future__ import annotations
 import itertools
 import typing
 from collections.abc import Set as AbstractSet
-from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Final, Self, get_args
-from uuid import UUID
 
 from alkstore_core._codec.fields import class_of, fields_of, is_model, unwrap
 from alkstore_core.tasks._definition.comparing import text_of
+from alkstore_core.tasks._definition.hashes import has_only_numbers, hash_varies
 from alkstore_core.tasks._definition.nested_sets import replace_sets
 
 if TYPE_CHECKING:
@@ -83,8 +82,10 @@ def built_in_class(value: object) -> type:
 
 def is_unstable(value: Any) -> bool:
     """Return whether a value is a built-in set whose order depends on the process."""
+    if type(value) not in _STABLE:
+        return False
     # A waiting job may depend on the order that a set of numbers has always had.
-    return type(value) in _STABLE and not all(map(_has_fixed_hash, value))
+    return not all(map(has_only_numbers, value)) or any(map(hash_varies, value))
 
 
 def stable_if_set(value: Any) -> Any:
@@ -120,12 +121,3 @@ def has_sets(annotation: Any) -> bool:
 def in_sorted_order(items: Iterable[Any]) -> list[Any]:
     """Sort items of any class in the same way in every process."""
     return sorted(items, key=lambda item: item if type(item) is str else text_of(item))
-
-
-def _has_fixed_hash(item: object) -> bool:
-    if isinstance(item, tuple | frozenset):
-        return all(map(_has_fixed_hash, item))
-    kind: type = type(item)
-    if fields := fields_of(kind):
-        return all(_has_fixed_hash(getattr(item, each.name)) for each in fields if each.compared)
-    return kind in {bool, int, float, Decimal, UUID}

@@ -9,7 +9,6 @@ import functools
 import json
 import logging
 import math
-import os
 import re
 from typing import TYPE_CHECKING, Any
 
@@ -107,7 +106,7 @@ class SavedSets:
         )
         # Releases 0.6 and 0.7 store the same markers. Take the sorted order of 0.6 only if the
         # built-in order of 0.7 is certainly lost: other items may hash alike in every process.
-        return own.all_depend_on_seed() and not os.environ.get("PYTHONHASHSEED", "").isdigit()
+        return own.all_orders_vary()
 
     def warn(self, problem: str) -> None:
         """Log that this run may not have the order of an earlier one."""

@@ -12,17 +12,15 @@ and repeat its code, even if it never needs a replay.
 from __future__ import annotations
 
 import json
-from datetime import date, datetime
-from enum import Enum
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from alkstore_core._attempts.exceptions import Snooze
-from alkstore_core._codec.fields import fields_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
 from alkstore_core.support.stored_names import SETS_PART
 from alkstore_core.tasks._definition.comparing import text_of
+from alkstore_core.tasks._definition.hashes import hash_varies
 from alkstore_core.tasks._definition.nested_sets import replace_sets
 from alkstore_core.tasks._definition.stable_sets import StableSet, in_sorted_order, is_unstable
 
@@ -115,9 +113,9 @@ class SetArguments:
         """Equal in two runs whose items have the same hashes, so that their sets behave alike."""
         self._noted: list[Iterable[Any]] = []
 
-    def all_depend_on_seed(self) -> bool:
+    def all_orders_vary(self) -> bool:
         """Return whether the order of every set is known to differ between processes."""
-        return all(any(map(_depends_on_seed, items)) for items in self._noted)
+        return all(any(map(hash_varies, items)) for items in self._noted)
 
     def note(self, name: str, value: Any) -> Any:
         """Note the order of the sets in an argument that has just been decoded, and return it."""
@@ -199,23 +197,6 @@ class SetArguments:
                 point.stop(Snooze(0))  # An overlapping delivery of the job has saved its order.
             self._saved.update(stored)
         self._records = max(self._records, number + 1)
-
-
-def _depends_on_seed(item: Any) -> bool:
-    """Return whether an item's hash is known to differ between processes."""
-    kind: Any = type(item)
-    method = kind.__hash__
-    if method in (tuple.__hash__, frozenset.__hash__):
-        return any(map(_depends_on_seed, item))
-    if method is datetime.__hash__:
-        return item.utcoffset() is None
-    if method in (str.__hash__, bytes.__hash__, date.__hash__, Enum.__hash__):
-        return hash(item) != 0  # Empty text has this hash with every seed.
-    try:
-        parts = tuple(getattr(item, f.name) for f in fields_of(kind) or () if f.compared)
-        return any(_depends_on_seed(each) and hash(each) == hash(item) for each in (*parts, parts))
-    except (AttributeError, TypeError):  # A field is unset or unhashable, so the hash is custom.
-        return False
 
 
 def _positions(order: list[Any]) -> list[int]:
