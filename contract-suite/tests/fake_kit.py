@@ -84,7 +84,7 @@ class Engine(Harness):
 """
 
 IDS = ["fake.first", "fake.second", "fake.third", "other.last"]
-CORE = "alkstore-core>=0.7.0,<0.8"
+CORE = "alkstore-core>=0.8.0,<0.9"
 
 
 def record(where, name, version, metadata=""):
