@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 import types
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import date, datetime
 from decimal import Decimal
 from enum import Enum
@@ -187,6 +187,20 @@ def state_of(record: Any) -> dict[str, Any]:
         if field.init or (field.compared and is_data(value)):
             state[field.name] = value
     return state
+
+
+def other_attributes(value: Any, path: str = "$") -> Iterator[tuple[str, Any]]:
+    """Yield the path and value of each simple attribute that `state_of` omits, at any depth."""
+    if has_fields(kind := value.__class__):
+        own = {field.name: getattr(value, field.name, None) for field in fields_of(kind) or ()}
+        own |= getattr(value, "__dict__", {}) | (getattr(value, "__pydantic_private__", None) or {})
+        value = state_of(value)
+        for name, each in own.items():
+            if name not in value and (type(each) in SCALARS or isinstance(each, Enum)):
+                yield f"{path}.{name}", each
+    if isinstance(value, dict | list | tuple):
+        for key, part in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from other_attributes(part, f"{path}.{key}")
 
 
 def is_data(value: Any) -> bool:

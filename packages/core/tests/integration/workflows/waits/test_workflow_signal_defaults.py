@@ -77,6 +77,66 @@ async def test_a_null_that_the_class_replaces_gives_one_value(site):
 
 
 @on_memory
+async def test_a_null_in_a_list_gives_one_value(site):
+    """The class also has attributes that copy the ids, or differ each time."""
+
+    @dataclasses.dataclass
+    class Batch:
+        ids: list[uuid.UUID | None]
+
+        def __post_init__(self):
+            self.ids = [each or uuid.uuid4() for each in self.ids]
+            self.text, self.trace = str(self.ids), uuid.uuid4().hex
+
+    await twice(site, noting(site, Batch, lambda each: each.text), {"ids": [None]})
+    assert site.effects[0] == site.effects[1]
+
+
+@dataclasses.dataclass
+class Upsert:
+    """Notes whether it has made its id."""
+
+    id: uuid.UUID | None = None
+
+    def __post_init__(self):
+        self._is_new, self.id = self.id is None, self.id or uuid.uuid4()
+
+
+class UpsertModel(pydantic.BaseModel):
+    """Notes the same in a private attribute."""
+
+    id: uuid.UUID | None = None
+    _is_new: bool = False
+
+    def model_post_init(self, _):
+        self._is_new, self.id = self.id is None, self.id or uuid.uuid4()
+
+
+@on_memory
+@pytest.mark.parametrize("kind", [Upsert, UpsertModel])
+@pytest.mark.parametrize("sent", [{}, {"id": None}])
+async def test_a_class_that_notes_a_missing_field_still_sees_it(site, caplog, kind, sent):
+    """Its default is reported instead of saved."""
+    await twice(site, noting(site, list[kind], lambda each: each[0]._is_new), [sent])
+    assert site.effects == [True, True]
+    assert "that would change $.0._is_new" in caplog.text
+
+
+@on_memory
+async def test_reordered_items_with_nulls_need_no_further_record(site, store):
+    """A record would lose the keys that only a later deploy reads."""
+
+    @dataclasses.dataclass(frozen=True)
+    class Item:
+        id: int
+        note: str | None
+
+    sent = [{"id": 2, "note": None, "count": 5}, {"id": 1, "note": "x", "count": 7}]
+    await twice(site, noting(site, set[Item], len), sent)
+    assert not [e async for e in Records(store).scan("step/") if e.key.endswith(".completed")]
+
+
+@on_memory
 async def test_a_complete_value_needs_no_further_record(site, store):
     """The sender has given every field, one of them in another form."""
     await twice(site, noting(site, Payment, str), {"cents": "2", "id": uuid.uuid4().hex})

@@ -10,10 +10,18 @@ decides whether a signal fits its type. The others, and comparisons, may raise a
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._codec.fields import aliases_of, difference, has_fields, is_array, state_of
+from alkstore_core._codec.fields import (
+    aliases_of,
+    difference,
+    has_fields,
+    is_array,
+    other_attributes,
+    state_of,
+)
 from alkstore_core._codec.unset import restore_unset, unset_fields
 from alkstore_core.payload import encode_payload
 
@@ -71,7 +79,7 @@ def _is_complete(sent: Any, value: Any) -> bool:
             if not isinstance(part, dict) or any(str(key) not in data for key in part):
                 return False
             pending += [(data[str(key)], each) for key, each in part.items()]
-        elif isinstance(data, list) and any(isinstance(each, dict | list) for each in data):
+        elif isinstance(data, list) and any(isinstance(each, dict | list | None) for each in data):
             if not is_array(part) or len(part) != len(data):
                 return False
             pending += zip(data, part, strict=True)
@@ -89,6 +97,9 @@ def _save(point: Checkpoint, codec: ValueCodec, sent: dict[str, Any]) -> dict[st
     try:
         value = _decoded(point, codec, sent)  # Encoding can use up an iterator, so this is a copy.
         if (data := _completed(codec, sent["value"], codec.to_json(value))) is None:
+            return None
+        if lost := _lost_attributes(codec, value, sent["value"], data):
+            warn_if_unstable(point, codec, sent["value"], f"that would change {lost[0]}")
             return None
         text, unset = encode_payload(data).decode(), unset_fields(value)
     except Exception as error:  # noqa: BLE001 - the signal is still usable as it was sent.
@@ -109,22 +120,41 @@ def _completed(codec: ValueCodec, sent: Any, whole: Any) -> Any:
         return None
     # Keep what the type ignores, because a later deploy may read it. An alias can rule that out.
     with contextlib.suppress(Exception):
-        if difference(codec.decode(copy_of(whole)), codec.decode(copy_of(merged))) is None:
+        value = codec.decode(copy_of(whole))
+        if difference(value, codec.decode(copy_of(merged))) is None:
             return merged
+        # If the class has reordered the items, a null may only seem to have been replaced.
+        has_all_fields = _merged(sent, whole, fills_nulls=False) == sent
+        if has_all_fields and difference(value, codec.decode(copy_of(sent))) is None:
+            return None
     return whole
 
 
-def _merged(sent: Any, whole: Any, fresh: Any = None) -> Any:
+def _lost_attributes(codec: ValueCodec, value: Any, sent: Any, completed: Any) -> list[str]:
+    """Return the paths of the attributes in which a class notes that a field was not sent."""
+
+    def attributes(data: Any) -> set[tuple[str, Any]]:
+        return set(other_attributes(codec.decode(copy_of(data))))
+
+    if not (found := set(other_attributes(value))):
+        return []
+    changed = found - attributes(completed)
+    # Ignore those that differ in every decode, such as a time.
+    return sorted(path for path, _ in changed & attributes(sent))
+
+
+def _merged(sent: Any, whole: Any, fresh: Any = None, *, fills_nulls: bool = True) -> Any:
     """Add the fields of `whole` that `sent` lacks, unless `fresh` has them with the same value."""
-    if sent is None and whole != fresh:  # A class can replace a null with its default.
+    if fills_nulls and sent is None and whole != fresh:  # The class has replaced it.
         return whole
+    merge = functools.partial(_merged, fills_nulls=fills_nulls)
     if isinstance(sent, dict) and isinstance(whole, dict):
         fresh = fresh if isinstance(fresh, dict) else {}
         added = {key: each for key, each in whole.items() if (key, each) not in fresh.items()}
-        return added | {k: _merged(each, whole.get(k), fresh.get(k)) for k, each in sent.items()}
+        return added | {k: merge(each, whole.get(k), fresh.get(k)) for k, each in sent.items()}
     if isinstance(sent, list) and isinstance(whole, list) and len(sent) == len(whole):
         fresh = fresh if isinstance(fresh, list) and len(fresh) == len(sent) else [None] * len(sent)
-        return list(map(_merged, sent, whole, fresh))
+        return list(map(merge, sent, whole, fresh))
     return sent
 
 
