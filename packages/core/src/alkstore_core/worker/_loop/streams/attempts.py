@@ -120,6 +120,7 @@ class Attempts:
         # If the consumer's own store was closed, raise `Closed` instead of counting a failed
         # attempt. Ask the store, because a `Closed` error from the handler could come from another.
         context.store.check()
+        failed_at = context.store.mark()  # A test can advance its clock during the save below.
         is_poison = self._is_poison(error, attempts)
         if is_poison and self._skips and not context.threads.busy:
             self._skip(checkpoint, event, error)  # It never blocks, so store no failure.
@@ -128,10 +129,12 @@ class Attempts:
         await context.offsets.save()
         context.controls.block_at(event.offset)
         failure = context.reporter.failed(event.offset, error)
-        if not await self._outwait_thread(event):
-            return False
+        if context.threads.busy:
+            if not await self._outwait_thread(event):
+                return False
+            failed_at = context.store.mark()
         if not is_poison:
-            await self._wait_before_next(event, error, attempts)
+            await self._wait_before_next(event, error, attempts, failed_at)
             return False
         if not await self._give_up(checkpoint, event, error, failure):
             context.interrupt.stop()  # Its offset has changed, so read that again.
@@ -141,8 +144,6 @@ class Attempts:
     async def _outwait_thread(self, event: StreamEvent) -> bool:
         """Wait up to one lease for a call that has timed out. Return `False` on a shutdown."""
         context = self._context
-        if not context.threads.busy:
-            return True
         _log.warning(
             "%s: the call for offset %d has timed out, but a plain function cannot be cancelled; "
             "waiting up to %d s for it, and then continuing beside it",
@@ -247,7 +248,7 @@ class Attempts:
                 return is_moved
 
     async def _wait_before_next(
-        self, event: StreamEvent, error: BaseException, attempts: int
+        self, event: StreamEvent, error: BaseException, attempts: int, failed_at: float
     ) -> None:
         context = self._context
         pause = min(2 ** min(attempts - 1, 6), LONGEST_PAUSE_S)
@@ -265,7 +266,7 @@ class Attempts:
                 delay_s=pause,
             ),
         )
-        await context.until_interrupted(context.store.sleep_until(context.store.mark() + pause))
+        await context.until_interrupted(context.store.sleep_until(failed_at + pause))
 
 
 def _uncancel() -> None:
