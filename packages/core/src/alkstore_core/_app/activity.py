@@ -183,7 +183,10 @@ async def _has_events(consumer: Consumer) -> bool:
     if not await consumer.store.stream(consumer.stream).read_from_consumer(consumer.name, 1):
         return False
     key = ConsumerKeys(consumer.stream, consumer.name).control
-    return pause_in(await OptionalRecords(consumer.store).get(key)) is None
+    records = OptionalRecords(consumer.store)
+    if not await records.runtime.role_may("SELECT", "records"):
+        return True
+    return pause_in(await records.get(key)) is None
 
 
 async def _has_work(worker: Loop) -> bool:

@@ -142,8 +142,10 @@ async def _is_awaited(session: Session, job: Job) -> bool:
 async def redrive(session: Session, job: Job) -> int | None:
     """Redrive a dead job in a transaction, and add it to the end of its group. Return its id."""
     job_id = await session.redrive(job.queue, job.id, wake=(Topic("queue", job.queue),))
-    for key in request_keys(job) if job_id is not None else ():
-        await optional(session).delete_record(key, None)  # It was meant for the earlier run.
+    if job_id is not None:
+        # These were meant for the earlier run. Read first, because a role may lack `DELETE`.
+        for request in await optional(session).get_records(request_keys(job)):
+            await optional(session).delete_record(request.key, None)
     if job_id is not None and (group := group_of(job.headers)) and (ref := ref_of(job)):
         await announce(optional(session), (group,), (place(group, ref, job_id),))
         await _leave_copied_place(optional(session), group, job)

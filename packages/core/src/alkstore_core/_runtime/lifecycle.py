@@ -119,7 +119,9 @@ class Runtime:
             return self._auto
         raise self._refusal()
 
-    async def role_may(self, privilege: str, table: Literal["records", "locks", "offsets"]) -> bool:
+    async def role_may(
+        self, privilege: str, table: Literal["records", "locks", "offsets", "jobs", "dead_jobs"]
+    ) -> bool:
         """Return whether the database role has a privilege that a call can do without.
 
         Catching the denial instead would hide outages, and leave a joined transaction aborted.

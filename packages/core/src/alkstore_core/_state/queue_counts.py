@@ -39,12 +39,18 @@ async def read_counts(
     plain = {queue for queue in queues if outbox_behind(queue) is None}
     plain -= {*names.defaults, *names.declared} - activity.queues
     delayed = {queue: each.delayed for queue, each in stats.items() if each.delayed}
-    shared, retries = plain.intersection(delayed), dict[str, tuple[int, bool]]()
+    retries: dict[str, tuple[int, bool]] = {}
+    # A role for monitoring may be able to read every column but the payload.
+    role_may = Records(store).runtime.role_may
+    if delayed and not await role_may("SELECT", "jobs"):
+        retries, delayed = dict.fromkeys(delayed, (0, True)), {}
+    shared = plain.intersection(delayed)
     if activity.now is not None:
         plain -= await names.with_task_jobs(plain - activity.queues)
         shared &= plain
     elif shared:
-        samples = await reader().sample_payloads(sorted(shared))
+        may_sample = await role_may("SELECT", "dead_jobs")
+        samples = await reader().sample_payloads(sorted(shared)) if may_sample else {}
         shared = {queue for queue, payload in samples.items() if envelope(payload)}
     share = max(fair_share(delayed.values(), MOST_EXAMINED), LEAST_EXAMINED)
     if delayed:

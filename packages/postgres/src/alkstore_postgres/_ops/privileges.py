@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import Boolean, Text, and_, bindparam, func, literal_column, select
 
-from alkstore_core.sql.tables import consumers, events, locks, records
+from alkstore_core.sql.tables import consumers, dead_jobs, events, jobs, locks, records
 from alkstore_postgres._ops.expressions import sequence_of
 from alkstore_postgres.migrations import qualified
 
@@ -41,7 +41,8 @@ HAS_PRIVILEGE = select(
 
 def has_privilege(schema: str, privilege: str, table: str) -> Op[bool]:
     """Return whether the role has a privilege on a table. No role has one on a missing table."""
-    name = qualified(schema, (_READ | {"records": records, "locks": locks})[table].name)
+    tables = _READ | {"records": records, "locks": locks, "jobs": jobs, "dead_jobs": dead_jobs}
+    name = qualified(schema, tables[table].name)
     ((is_granted,),) = (yield HAS_PRIVILEGE, {"table": name, "privilege": privilege}).rows
     return bool(is_granted)
 
