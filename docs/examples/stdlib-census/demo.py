@@ -35,7 +35,8 @@ def main() -> int:
         parser.error("--url must start with postgresql:// or sqlite:///")
 
     output = Path(tempfile.mkdtemp(prefix="alkstore-demo-"))
-    url = os.environ["ALKSTORE_URL"] = options.url or f"sqlite:///{output}/census.db?timeout=60"
+    default = f"sqlite:///{output}/census.db?timeout=60&foreign_keys=true"
+    url = os.environ["ALKSTORE_URL"] = options.url or default
     from scenario import run  # noqa: PLC0415 - the application reads ALKSTORE_URL on import
 
     try:
