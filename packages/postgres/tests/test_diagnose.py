@@ -1,5 +1,10 @@
 """`diagnose` reports the sessions that hold back stream readers or vacuum."""
 
+import asyncio
+
+import asyncpg
+import pytest
+
 from alkstore_postgres import _diagnosis as diagnosis
 
 
@@ -36,6 +41,28 @@ async def test_diagnose_names_the_session_with_an_old_snapshot(store, sql, monke
     (message,) = [text for text in messages if f"backend {sql.get_server_pid()} " in text]
     assert "in a transaction that has been open for 0 s" in message
     assert {"postgres.snapshot.old"} == {finding.code for finding in findings}
+
+
+@pytest.mark.parametrize("lock", ["UPDATE account SET id = 1", "SELECT pg_advisory_xact_lock(1)"])
+async def test_diagnose_names_the_holder_of_a_row_lock(store, sql, postgres_url, monkeypatch, lock):
+    """Two sessions wait in line. Neither is blamed, and short or advisory waits do not count."""
+    await sql.execute("CREATE TABLE account AS SELECT 1 AS id")
+    others = [await asyncpg.connect(postgres_url) for _ in range(2)]
+    waiting = "SELECT count(waitstart) FROM pg_locks WHERE pid = ANY($1)"
+    async with sql.transaction():
+        await sql.execute(lock)
+        calls = asyncio.gather(*(each.execute(lock) for each in others))
+        while await sql.fetchval(waiting, [each.get_server_pid() for each in others]) < 2:
+            pass
+        early = await store.diagnose()
+        monkeypatch.setattr(diagnosis, "LOCK_WAITS", _at_once(diagnosis.LOCK_WAITS))
+        findings = await store.diagnose()
+    await calls
+    await asyncio.gather(*(each.close() for each in others))
+    assert early == await store.diagnose() == []
+    expected = ("postgres.lock.held", "info", f"pg_terminate_backend({sql.get_server_pid()})")
+    found = [(each.code, each.severity, each.message.split()[-1]) for each in findings]
+    assert found == ([] if "advisory" in lock else [expected])
 
 
 def _at_once(statement):

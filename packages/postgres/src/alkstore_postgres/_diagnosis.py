@@ -1,4 +1,4 @@
-"""Diagnose the schema, and sessions that block stream readers, vacuum or notifications."""
+"""Diagnose the schema, and sessions that block others, stream readers, vacuum or notifications."""
 
 from __future__ import annotations
 
@@ -26,12 +26,14 @@ from alkstore_postgres._schema import upgrade_command
 from alkstore_postgres._sequences import check_job_ids, check_offsets
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.sql.op import Op
 
 LONG: Final = 60
-"""Report a transaction that has published an event and has been open for this many seconds."""
+"""Report a transaction that has hidden events, or blocked a session, for this many seconds."""
 
 VERY_LONG: Final = 600
 """Report a snapshot that is held for this many seconds, because it keeps vacuum from working."""
@@ -70,6 +72,22 @@ SNAPSHOTS = select(*_who).where(
     _open_for >= literal_column(str(VERY_LONG)),
 )
 
+_waits = table("pg_locks", column("pid"), column("locktype", Text), column("waitstart", DateTime))
+_waited = extract("epoch", func.clock_timestamp(type_=DateTime) - _waits.c.waitstart)
+
+# A role sees the locks of other roles, but not the state or age of their transactions.
+LOCK_WAITS = (
+    select(_waits.c.pid, func.unnest(func.pg_blocking_pids(_waits.c.pid)), cast(_waited, Float))
+    .join_from(_waits, _sessions, _waits.c.pid == _sessions.c.pid)
+    .where(
+        _sessions.c.datname == func.current_database(),
+        # A standby process can wait for an advisory lock on purpose.
+        _waits.c.locktype != literal_column("'advisory'", Text),
+        _waits.c.waitstart.is_not(None),
+        _waited >= literal_column(str(LONG)),
+    )
+)
+
 QUEUE = select(func.pg_notification_queue_usage(type_=Float))
 
 
@@ -82,6 +100,7 @@ def diagnose(schema: str) -> Op[list[Finding]]:
         if key in names:
             findings.append(_held(names[key], *who))
     findings += [_old(*who) for who in (yield SNAPSHOTS, {}).rows]
+    findings += _blockers((yield LOCK_WAITS, {}).rows)
     if missing := (yield from missing_indexes(schema)):
         message = (
             f"the schema's upgrade is not complete (missing indexes: {', '.join(missing)}); "
@@ -117,6 +136,26 @@ def _held(stream: str, pid: int, application: str, state: str, seconds: int) -> 
             f"pg_terminate_backend({pid})"
         ),
     )
+
+
+def _blockers(waits: Sequence[Sequence[Any]]) -> list[Finding]:
+    """Report the sessions that others wait for, unless they are waiting themselves."""
+    waiters, longest = {waiter for waiter, _, _ in waits}, dict[int, int]()
+    for _, holder, seconds in waits:
+        if holder and holder not in waiters:  # A prepared transaction has no backend.
+            longest[holder] = max(longest.get(holder, 0), int(seconds))
+    return [
+        Finding(
+            code="postgres.lock.held",
+            severity="info",
+            message=(
+                f"backend {pid} holds a lock for which another session has waited {seconds} s; "
+                "look it up in pg_stat_activity, and if its transaction was forgotten, run SELECT "
+                f"pg_terminate_backend({pid})"
+            ),
+        )
+        for pid, seconds in sorted(longest.items())
+    ]
 
 
 def _old(pid: Any, application: str, state: str, seconds: int) -> Finding:
