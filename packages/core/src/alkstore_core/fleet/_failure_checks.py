@@ -174,6 +174,8 @@ def _failing(
     # A task that shares its queue cannot be paused alone, and a pause would stop the others too.
     can_pause = subject.label == subject.name and not (queue and queue.paused)
     advice = ", and until then pause it so that its jobs keep their attempts" if can_pause else ""
+    if not error:
+        advice += "; check the workers' logs, since another task may be crashing their processes"
     return FleetFinding(
         subject=subject,
         code="queue.failing",

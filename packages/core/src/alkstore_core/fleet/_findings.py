@@ -15,6 +15,10 @@ WARNING_WEIGHT: Final = 10
 """How many dead jobs weigh as much as one job that is stuck."""
 HALF_LIFE_S: Final = 6 * 3600
 """The time in which a past failure loses half of its weight."""
+IF_IT_HANGS: Final = (
+    "if it hangs, end what it waits for, or restart its worker to retry it; "
+    "cancel it only to give up its work"
+)
 
 _FAULTS: Final = ("queue.dead", "queue.unserved", "queue.failing")
 """The codes that are about failed or stuck work even as information."""

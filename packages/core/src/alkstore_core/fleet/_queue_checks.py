@@ -12,7 +12,7 @@ from alkstore_core._state.serving import SILENT_S
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._blocked import longest_blocked, longest_waiting_clean_ups
 from alkstore_core.fleet._causes import Causes
-from alkstore_core.fleet._findings import FleetFinding, operand
+from alkstore_core.fleet._findings import IF_IT_HANGS, FleetFinding, operand
 from alkstore_core.fleet._latest_deaths import Death, commonest, latest_deaths
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import is_own_worker_id
@@ -24,9 +24,7 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._scope import Scope
     from alkstore_core.values import Job
 
-_CHECK_BLOCKER: Final = (
-    "check the job in its way; if it hangs, cancel it, and restart its worker if it still runs"
-)
+_CHECK_BLOCKER: Final = f"check the job in its way; {IF_IT_HANGS}"
 
 
 async def check_queues(scope: Scope) -> list[FleetFinding]:

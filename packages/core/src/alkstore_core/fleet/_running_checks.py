@@ -1,17 +1,17 @@
-"""Find the running jobs that may hang, according to their workers' reports."""
+"""Find the running jobs that may hang or cannot end, according to their workers' reports."""
 
 from __future__ import annotations
 
 import json
-from collections import defaultdict
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections import Counter, defaultdict
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._display.formatting import age, frame_text, run_time, some
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.started import read_started
 from alkstore_core._state.statistics.minutes import KEEP_S, shared_name
 from alkstore_core._state.statistics.run_times import read_run_times
-from alkstore_core.fleet._findings import FleetFinding
+from alkstore_core.fleet._findings import IF_IT_HANGS, FleetFinding
 from alkstore_core.fleet._logs import current_line, stacks_of
 from alkstore_core.support.stored_names import WORKER_PREFIX
 
@@ -38,8 +38,34 @@ class _Quiet(NamedTuple):
 
 
 async def check_running(scope: Scope) -> list[FleetFinding]:
+    """Check the jobs that live workers have claimed."""
+    reports = [json.loads(stored.value) async for stored in scope.records.scan(WORKER_PREFIX)]
+    return await _check_unsaved(scope, reports) + await _check_slow(scope, reports)
+
+
+async def _check_unsaved(scope: Scope, reports: list[dict[str, Any]]) -> list[FleetFinding]:
+    counts, errors = Counter[str](), {}
+    for report in reports:
+        for queue, count, error in report.get("unsaved", ()):
+            counts[queue] += count
+            errors[queue] = error
+    subjects = await scope.subjects(counts) if counts else {}
+    return [
+        FleetFinding(
+            subject=subject,
+            code="job.unsaved",
+            text=f"{subject} cannot save {some(counts[name], 'outcome')}: {errors[name]}",
+            detail=errors[name],
+            count=counts[name],
+            advice="fix the error; do not restart or add workers, which would repeat jobs",
+        )
+        for name, subject in subjects.items()
+    ]
+
+
+async def _check_slow(scope: Scope, reports: list[dict[str, Any]]) -> list[FleetFinding]:
     """Report, for each task, the job that has been without progress for longest."""
-    if not (quiet := await _read_quiet(scope)):
+    if not (quiet := await _read_quiet(scope, reports)):
         return []
     now, slow = scope.seen.at, {}
     times = await read_run_times(scope.records, now - KEEP_S, now)
@@ -51,11 +77,10 @@ async def check_running(scope: Scope) -> list[FleetFinding]:
     return [_slow(subjects[name], jobs, usual[name], now) for name, jobs in slow.items()]
 
 
-async def _read_quiet(scope: Scope) -> dict[str, list[_Quiet]]:
+async def _read_quiet(scope: Scope, reports: list[dict[str, Any]]) -> dict[str, list[_Quiet]]:
     """Return the jobs without progress for `max_age`, by the name that their run times have."""
     jobs, has_shared = [], False
-    async for stored in scope.records.scan(WORKER_PREFIX):
-        report = json.loads(stored.value)
+    for report in reports:
         if "progress" not in report:
             continue  # An older worker does not say which of its jobs make progress.
         has_shared |= any(loop.get("shared_tasks") for loop in report["loops"])
@@ -91,7 +116,7 @@ def _slow(subject: Subject, jobs: list[_Quiet], usual: float | None, now: int) -
         detail=detail,
         count=len(jobs),
         since=job.since,
-        advice="if it hangs, cancel it, and restart its worker if it still runs",
+        advice=f"check the job; {IF_IT_HANGS}",
         commands=(f"cancel {subject.operand} {job.id}",),
         example_id=job.id,
     )

@@ -10,7 +10,7 @@ from alkstore_core._display.formatting import age
 from alkstore_core._state import keys
 from alkstore_core._state.last_runs import read_last_runs
 from alkstore_core._store.records import PAGE
-from alkstore_core.fleet._findings import FleetFinding, Subject, operand
+from alkstore_core.fleet._findings import IF_IT_HANGS, FleetFinding, Subject, operand
 from alkstore_core.support.stored_names import (
     DUE_PREFIX,
     PAUSED_SCHEDULE_PREFIX,
@@ -148,7 +148,7 @@ async def _check_skips(scope: Scope) -> list[FleetFinding]:
                 count=count,
                 is_lower_bound=len(listed) >= SAMPLE,
                 since=run.at,
-                advice="if that job hangs, cancel it, and restart its worker if it still runs",
+                advice=f"check that job; {IF_IT_HANGS}",
                 commands=(f"cancel {operand(first.task)} {run.id}",),
                 blocker=run.ref,
             )

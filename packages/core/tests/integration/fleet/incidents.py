@@ -7,13 +7,14 @@ that its finding must give, and then does what an operator would do to end it.
 import contextlib
 from collections.abc import Callable
 from typing import NamedTuple
+from unittest.mock import patch
 
 from consumer_desk import Desk
 from fleet_rig import running
 from task_rig import counts
 from waiting import until
 
-from alkstore_core import Retry, Snooze, current_job
+from alkstore_core import DatabaseError, Retry, Snooze, current_job
 from alkstore_core._job_records.history import CRASHED
 from alkstore_core.worker import Worker
 
@@ -268,6 +269,26 @@ async def blocked_loop(site):
     site.is_fixed.set()
     await site.start()
     await site.settle("parse_sheet")
+
+
+@incident("job.unsaved", "warning", "queue", "mail", into=VARIANTS)
+async def outcomes_rejected(site):
+    """Reject the outcomes of jobs, while the worker's other writes succeed."""
+    task = site.app.task(site.run, name="mail", visibility_timeout=600)
+    session = type(site.store._runtime.session())
+    with patch.object(session, "settle", side_effect=DatabaseError("permission denied")) as settle:
+        await task.enqueue()
+        await task.enqueue()
+        await site.start()
+        await site.called(2)
+        await until(lambda: settle.call_count > 2)
+        await site.settle()
+        assert await site.findings() == []
+        await site.wait(count=1)
+        assert [each.count for each in await site.findings()] == [2]
+        yield "permission denied"
+    await site.settle("mail")
+    assert site.calls["all"] == 2
 
 
 @incident("job.orphaned", "info", "queue", "encode", into=VARIANTS)

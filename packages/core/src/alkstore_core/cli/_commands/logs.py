@@ -29,7 +29,7 @@ POLL_S: Final = 1.0
 LAST_POLLS: Final = 5
 """How often to look for the end of a log, which can be stored after the end of its job."""
 
-_NEEDS: Final = "lines are stored only for tasks with keep_logs=True"
+_NEEDS: Final = "lines are stored only for tasks with keep_logs=True, and a crash can lose them"
 
 
 @click.command(short_help="Print a job's log.")

@@ -7,8 +7,10 @@ import logging
 import math
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from alkstore_core._attempts.decision import describe
 from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._process.timers import Backoff
+from alkstore_core._state.statistics.setbacks import first_line
 from alkstore_core.errors import Closed, DatabaseError, NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Settlement
@@ -137,6 +139,10 @@ class Completer:
         return any(run.log for run, _ in unsent) and any(
             each.action in {"retry", "release"} and not each.delay for _, each in unsent
         )
+
+    def overdue(self) -> list[tuple[str, int, str]]:
+        """See `Unsaved.overdue`."""
+        return self._unsaved.overdue(self._records.runtime.mark())
 
     def drop(self) -> None:
         """Discard all unsaved outcomes and updates, as when the store is closed."""
@@ -383,6 +389,8 @@ class Completer:
         self._keep(batch)
         if not isinstance(error, Exception):
             raise error
+        if batch:
+            self._unsaved.error = first_line(describe(error).error)
         if not is_logged:
             self._outage(error, self.waiting, count=self.waiting)
 

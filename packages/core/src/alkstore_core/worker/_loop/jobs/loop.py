@@ -128,6 +128,7 @@ class Loop(Runner):
             self._heartbeat.runs,
             intake.set_paused,
             self._reached,
+            unsaved=completer.overdue,
         )
         self._dispatcher = Dispatcher(
             intake,

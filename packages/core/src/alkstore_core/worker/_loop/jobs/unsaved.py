@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import deque
+from collections import Counter, deque
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
@@ -16,6 +16,8 @@ RENEW_S: Final = 600
 
 Without a limit, an outcome that the database always rejects would occupy its slot for ever.
 """
+REPORT_AFTER_S: Final = 30
+"""Seconds after which an unsaved outcome is a finding, rather than a passing fault."""
 
 
 class Unsaved:
@@ -24,12 +26,20 @@ class Unsaved:
     def __init__(self) -> None:
         self._since: dict[Run, float] = {}
         self._batches: deque[Batch] = deque()
+        self.error = ""
+        """Why the latest commit of outcomes has failed."""
 
     def __len__(self) -> int:
         return len(self._since)
 
     def __contains__(self, run: Run) -> bool:
         return run in self._since
+
+    def overdue(self, now: float) -> list[tuple[str, int, str]]:
+        """Return each queue that has outcomes to report, with their number and the error."""
+        old = (run for run, since in self._since.items() if now - since >= REPORT_AFTER_S)
+        counts = Counter(run.job.queue for run in old)
+        return [(queue, count, self.error) for queue, count in counts.items()]
 
     def add(self, batch: Batch, now: float) -> list[Run]:
         """Queue a failed batch for a retry. Leave out and return the jobs to give up.

@@ -49,6 +49,8 @@ class Activity:
     stopping: bool = False
     is_retiring: Callable[[], bool] = bool
     """Returns whether its process starts no more jobs, and ends once the running ones have."""
+    unsaved: Callable[[], list[tuple[str, int, str]]] = list
+    """Returns the queue, number and error of the outcomes that it keeps failing to save."""
     routing: dict[str, Any] = Factory(dict)
     """What a worker of tasks adds to `describe`."""
     totals: dict[str, Totals] = Factory(lambda: defaultdict(Totals))
