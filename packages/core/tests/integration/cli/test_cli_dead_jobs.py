@@ -68,7 +68,7 @@ def test_purge_asks_for_confirmation(do, told, alkstore):
         refused = alkstore("dead", "purge", "mail", stdin=answer)
         assert 1 == refused.exit_code
         assert "not confirmed" in refused.stderr
-        assert "Permanently delete all 2 dead jobs of 'mail'? [y/N]: " in refused.stderr
+        assert "Permanently delete all 2 dead jobs of 'mail'? [y/N]:" in refused.stderr
     asked = alkstore("dead", "purge", "mail", "--before", "2020-01-01", stdin="n\n").stderr
     assert "those of the 2 dead jobs of 'mail' that died before 2020-01-01T00:00:00Z?" in asked
     assert {"purged": 0} == told("dead", "purge", "mail", "--yes", "--before", "1d")
