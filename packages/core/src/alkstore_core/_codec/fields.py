@@ -190,14 +190,15 @@ def state_of(record: Any) -> dict[str, Any]:
 
 
 def other_attributes(value: Any, path: str = "$") -> Iterator[tuple[str, Any]]:
-    """Yield the path and value of each simple attribute that `state_of` omits, at any depth."""
+    """Yield the path and items of each simple attribute that `state_of` omits, at any depth."""
     if has_fields(kind := value.__class__):
         own = {field.name: getattr(value, field.name, None) for field in fields_of(kind) or ()}
         own |= getattr(value, "__dict__", {}) | (getattr(value, "__pydantic_private__", None) or {})
         value = state_of(value)
         for name, each in own.items():
-            if name not in value and (type(each) in SCALARS or isinstance(each, Enum)):
-                yield f"{path}.{name}", each
+            items = each if type(each) in {list, tuple, set, frozenset} else [each]
+            if name not in value and all(type(i) in SCALARS or isinstance(i, Enum) for i in items):
+                yield f"{path}.{name}", frozenset(items)
     if isinstance(value, dict | list | tuple):
         for key, part in value.items() if isinstance(value, dict) else enumerate(value):
             yield from other_attributes(part, f"{path}.{key}")

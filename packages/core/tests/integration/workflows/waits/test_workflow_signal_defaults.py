@@ -69,6 +69,7 @@ async def test_a_null_that_the_class_replaces_gives_one_value(site):
         note: str | None
 
         def __post_init__(self):
+            self.has_currency = self.currency is not None
             self.id, self.currency = self.id or uuid.uuid4(), self.currency or "EUR"
 
     nulls = dict.fromkeys(["id", "currency", "note"])
@@ -106,10 +107,10 @@ class UpsertModel(pydantic.BaseModel):
     """Notes the same in a private attribute."""
 
     id: uuid.UUID | None = None
-    _is_new: bool = False
+    _is_new: list[str]
 
     def model_post_init(self, _):
-        self._is_new, self.id = self.id is None, self.id or uuid.uuid4()
+        self._is_new, self.id = [] if self.id else ["id"], self.id or uuid.uuid4()
 
 
 @on_memory
@@ -117,7 +118,7 @@ class UpsertModel(pydantic.BaseModel):
 @pytest.mark.parametrize("sent", [{}, {"id": None}])
 async def test_a_class_that_notes_a_missing_field_still_sees_it(site, caplog, kind, sent):
     """Its default is reported instead of saved."""
-    await twice(site, noting(site, list[kind], lambda each: each[0]._is_new), [sent])
+    await twice(site, noting(site, list[kind], lambda each: bool(each[0]._is_new)), [sent])
     assert site.effects == [True, True]
     assert "that would change $.0._is_new" in caplog.text
 

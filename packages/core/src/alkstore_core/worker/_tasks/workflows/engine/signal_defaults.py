@@ -138,7 +138,9 @@ def _lost_attributes(codec: ValueCodec, value: Any, sent: Any, completed: Any) -
 
     if not (found := set(other_attributes(value))):
         return []
-    changed = found - attributes(completed)
+    # `with_defaults` leaves the constant defaults to the class.
+    least = _merged(sent, completed, codec.to_json(codec.decode(copy_of(sent))))
+    changed = found - attributes(least)
     # Ignore those that differ in every decode, such as a time.
     return sorted(path for path, _ in changed & attributes(sent))
 
