@@ -33,7 +33,10 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
 
 LONG: Final = 60
-"""Report a transaction that has hidden events, or blocked a session, for this many seconds."""
+"""Report a transaction that has published an event and has been open for this many seconds."""
+
+LONG_WAIT: Final = 10
+"""Report a lock that a session has awaited this long. The store's own statements end after 30 s."""
 
 VERY_LONG: Final = 600
 """Report a snapshot that is held for this many seconds, because it keeps vacuum from working."""
@@ -84,7 +87,7 @@ LOCK_WAITS = (
         # A standby process can wait for an advisory lock on purpose.
         _waits.c.locktype != literal_column("'advisory'", Text),
         _waits.c.waitstart.is_not(None),
-        _waited >= literal_column(str(LONG)),
+        _waited >= literal_column(str(LONG_WAIT)),
     )
 )
 

@@ -13,7 +13,7 @@ WHERE pg_stat_activity.datname = current_database() AND pg_stat_activity.backend
 -- LOCK_WAITS
 SELECT pg_locks.pid, unnest(pg_blocking_pids(pg_locks.pid)) AS unnest_1, CAST(EXTRACT(epoch FROM clock_timestamp() - pg_locks.waitstart) AS FLOAT) AS anon_1
 FROM pg_locks JOIN pg_stat_activity ON pg_locks.pid = pg_stat_activity.pid
-WHERE pg_stat_activity.datname = current_database() AND pg_locks.locktype != 'advisory' AND pg_locks.waitstart IS NOT NULL AND EXTRACT(epoch FROM clock_timestamp() - pg_locks.waitstart) >= 60;
+WHERE pg_stat_activity.datname = current_database() AND pg_locks.locktype != 'advisory' AND pg_locks.waitstart IS NOT NULL AND EXTRACT(epoch FROM clock_timestamp() - pg_locks.waitstart) >= 10;
 
 -- QUEUE
 SELECT pg_notification_queue_usage() AS pg_notification_queue_usage_1;

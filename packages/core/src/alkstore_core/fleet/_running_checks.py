@@ -117,6 +117,6 @@ def _slow(subject: Subject, jobs: list[_Quiet], usual: float | None, now: int) -
         count=len(jobs),
         since=job.since,
         advice=f"check the job; {IF_IT_HANGS}",
-        commands=(f"cancel {subject.operand} {job.id}",),
+        commands=(f"jobs --id {job.id} {subject.operand}",),
         example_id=job.id,
     )

@@ -149,7 +149,7 @@ async def _check_skips(scope: Scope) -> list[FleetFinding]:
                 is_lower_bound=len(listed) >= SAMPLE,
                 since=run.at,
                 advice=f"check that job; {IF_IT_HANGS}",
-                commands=(f"cancel {operand(first.task)} {run.id}",),
+                commands=(f"jobs --id {run.id} {operand(first.task)}",),
                 blocker=run.ref,
             )
         )

@@ -60,7 +60,7 @@ BUGS = [
     ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
     ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None or", ""),
     ("chain cancel", 58, Chain._cancel, "return latest.goes_on", "return False"),
-    ("stale cancel", 164, redrive, "in request_keys(job)", "in ()"),
+    ("stale cancel", 164, redrive, "request_keys(job)", "[]"),
     ("chain status", 66, Chain._status, "status.finished and latest.goes_on", "False"),
     ("unread signal", 75, report_signals, "in ended", "in ()"),
     # A wait in the worker takes a message of another topic.
