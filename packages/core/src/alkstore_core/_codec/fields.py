@@ -196,7 +196,7 @@ def other_attributes(value: Any, path: str = "$") -> Iterator[tuple[str, Any]]:
         own |= getattr(value, "__dict__", {}) | (getattr(value, "__pydantic_private__", None) or {})
         value = state_of(value)
         for name, each in own.items():
-            items = each if type(each) in {list, tuple, set, frozenset} else [each]
+            items: Any = each if type(each) in {list, tuple, set, frozenset} else [each]
             if name not in value and all(type(i) in SCALARS or isinstance(i, Enum) for i in items):
                 yield f"{path}.{name}", frozenset(items)
     if isinstance(value, dict | list | tuple):

@@ -40,6 +40,7 @@ class Account:
         (datetime, lambda n: datetime.fromtimestamp(n, UTC), "random", False),
         (date, date.fromordinal, "random", True),
         (datetime, datetime.fromordinal, "random", True),
+        (datetime, datetime.fromordinal, "7", False),
         (Account, lambda n: Account(str(n)), "random", True),
         (tuple[int, str], lambda n: (n, ""), "random", False),
         (str, str, "7", False),
