@@ -16,7 +16,7 @@ from alkstore_core.support.durations import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Awaitable, Callable
     from datetime import timedelta
 
     from alkstore_core._runtime.lifecycle import Runtime
@@ -37,7 +37,10 @@ class JobHandle:
     settles the handle unless its error is `not_written`.
     """
 
-    __slots__ = ("_claim", "_extended", "_job", "_keeping", "_runtime", "_settled", "_settled_as")
+    __slots__ = (
+        *("_claim", "_extended", "_job", "_keeping", "_runtime", "_save_ack"),
+        *("_settled", "_settled_as"),
+    )
 
     def __init__(self, runtime: Runtime, job: Job) -> None:
         self._runtime = runtime
@@ -49,6 +52,8 @@ class JobHandle:
         self._extended: Callable[[JobHandle, float, int], None] | None = None
         # Set while a task that keeps finished jobs runs. It returns what `ack` keeps.
         self._keeping: Callable[[], FinishedJob | PlainFinish | None] | None = None
+        # Set if a task relies on earlier commits. It returns `None` if the database has lost one.
+        self._save_ack: Callable[[Settlement], Awaitable[int | None]] | None = None
 
     @property
     def job(self) -> Job:
@@ -77,7 +82,12 @@ class JobHandle:
             return False
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("ack")
-        if self._keeping is None:
+        if self._save_ack is not None:
+            kept = self._keeping() if self._keeping else None
+            ack = Settlement(self._job.queue, self._claim, "ack", finished=kept)
+            if (acked := await self._save_ack(ack)) is None:
+                return False
+        elif self._keeping is None:
             acked = await self._runtime.session().ack(self._job.queue, (self._claim,))
         else:
             acks = (Settlement(self._job.queue, self._claim, "ack", finished=self._keeping()),)

@@ -13,19 +13,31 @@ from alkstore_core._attempts.decision import describe, ending_of
 from alkstore_core._attempts.stacks import watch_coroutine
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
+from alkstore_core._store.fencing import fenced
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core.django._backend_hooks import call_around, logging_death_once
 from alkstore_core.django._connections import in_worker
-from alkstore_core.django._results import State, as_json, new_state, to_result, update_state
+from alkstore_core.django._results import (
+    State,
+    as_json,
+    has_kept_success,
+    new_state,
+    to_result,
+    update_state,
+)
 from alkstore_core.django._tasks_api import InvalidTask, TaskContext, task_finished, task_started
 from alkstore_core.errors import CodecError, DatabaseError
 from alkstore_core.tasks._running.log_fields import logging_job
+from alkstore_core.tasks._running.once import stopping_after_loss
 from alkstore_core.tasks._running.undecodable import undecodable
 from alkstore_core.tasks._stores.stores import call_sync
 from alkstore_core.worker import Fail, Outcome, Retry, Snooze, current_job
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from alkstore_core._store.basis import Basis
+    from alkstore_core.tasks._running.job_context import JobContext
 
 _RETRY_PAUSES_S = (0.1, 1, 2, 4, 8)
 
@@ -40,11 +52,12 @@ def run_task(call: dict[str, Any]) -> Any:
         # newer worker may be able to run it.
         raise undecodable(job.job, CodecError(str(error))) from error
     backend = task.get_backend()
+    attempt = job._stored()  # noqa: SLF001 - internal.
 
-    def save(change: Callable[[State], State]) -> Any:
-        ttl, ref = backend.keep_result, job._ref  # noqa: SLF001 - the id without its shard.
-        state = call_sync(job.store, lambda r: update_state(r, ref, first, ttl, change))
-        return to_result(job.id, state, task)
+    def save(change: Callable[[State], State], basis: Basis | None = None) -> Any:
+        ttl = backend.keep_result
+        update = fenced(lambda r: update_state(r, attempt.ref, first, ttl, change), basis)
+        return to_result(job.id, call_sync(job.store, update), task)
 
     try:
         result = save(_started(job.job.worker_id or ""))
@@ -62,9 +75,10 @@ def run_task(call: dict[str, Any]) -> Any:
         save(lambda state: {"status": "READY", "worker_ids": state["worker_ids"][:-1]})
         raise
     except BaseException as error:
+        if (basis := attempt.basis()) and basis.is_lost:
+            raise  # As after a crash, the result follows from what becomes of the job.
         retried = isinstance(error, Retry) or backend.retries_errors
-        policy = job._stored().policy  # noqa: SLF001 - internal.
-        final = ending_of(job.job, error, policy=policy).outcome is Outcome.DEAD
+        final = ending_of(job.job, error, policy=attempt.policy).outcome is Outcome.DEAD
         result = _insist(save, _failed(error, final=final))
         if result.status == "FAILED":
             # Send the signal inside `except`, so that receivers can read `sys.exc_info()`.
@@ -75,9 +89,20 @@ def run_task(call: dict[str, Any]) -> Any:
         # This is a test using `drain`, which re-raises any exception other than `Fail`. Django
         # expects a task's error in its result instead, so convert the error to `Fail`.
         raise Fail(storable_error(error)) from error
-    done = {"status": "SUCCESSFUL", "finished_at": time.time(), "return_value": value}
-    task_finished.send_robust(type(backend), task_result=_insist(save, lambda _: done))
+    task_finished.send_robust(type(backend), task_result=_save_success(attempt, save, value))
     return value
+
+
+def _save_success(attempt: JobContext, save: Callable[..., Any], value: Any) -> Any:
+    """Save the result that makes later attempts skip the task, unless commits have been lost."""
+    done = {"status": "SUCCESSFUL", "finished_at": time.time(), "return_value": value}
+    basis = attempt.basis()
+    with stopping_after_loss(attempt):
+        result = _insist(functools.partial(save, basis=basis), lambda _: done)
+    if basis is not None:
+        # If this write were lost and the job acknowledged, its result would show a failure.
+        basis.conditions.append(functools.partial(has_kept_success, attempt.ref))
+    return result
 
 
 def _sampled(task: Any) -> Any:

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from alkstore_core._store.records import Records
+    from alkstore_core.spi import Session
 
 State = dict[str, Any]
 """A result's state: the job's `call`, plus the `TaskResult` fields that attempts have set.
@@ -90,6 +91,12 @@ async def update_state(
         owner = None if state["status"] == "SUCCESSFUL" else ref
         if await records.replace(stored, record(key, state, ttl, owner)):
             return state
+
+
+async def has_kept_success(ref: str, session: Session) -> bool:
+    """Return false if a successful result has gone back to an earlier state. It may expire."""
+    found = await session.get_records((keys.job(ref, DJANGO_PART),))
+    return all(json.loads(each.value)["status"] == "SUCCESSFUL" for each in found)
 
 
 async def read_state(records: Records, ref: str) -> State | None:

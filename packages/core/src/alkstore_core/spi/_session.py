@@ -5,6 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
+from alkstore_core.spi._epochs import EpochSession
 from alkstore_core.spi._locks import LockSession
 from alkstore_core.spi._monitoring import MonitoringSession
 from alkstore_core.spi._schedules import ScheduleSession
@@ -37,6 +38,7 @@ class Session(
     ScheduleSession,
     SearchSession,
     ShortcutSession,
+    EpochSession,
     ABC,
 ):
     """The storage operations. On `Engine.auto`, each call is its own transaction.

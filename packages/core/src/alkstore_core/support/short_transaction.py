@@ -10,3 +10,9 @@ SHORT_TRANSACTION: Final[ContextVar[bool]] = ContextVar("alkstore_short_transact
 
 It may use a connection that a pool keeps from the application's transactions.
 """
+
+EXPECTED_EPOCH: Final[ContextVar[str | None]] = ContextVar("alkstore_expected_epoch", default=None)
+"""Set while a transaction begins whose first call is `read_epoch`, to the likely answer.
+
+An engine can confirm it together with the BEGIN, which saves that call's round trip.
+"""

@@ -93,6 +93,15 @@ class Offsets:
             await self._dirty.wait()
             await self._store.sleep_until(self._store.mark() + SAVE_AFTER_S)
             await self.save()
+            await self.read_epoch()
+
+    async def read_epoch(self) -> bool:
+        """Let the store report a new epoch. Return false if the database has not answered."""
+        records = Records(self._store)
+        with contextlib.suppress(AlkstoreError):
+            records.runtime.epochs.note(await records.reader().read_epoch())
+            return True
+        return False
 
     async def save(self) -> bool:
         """Save the offset now, and return whether none is left to save. A failure is retried."""

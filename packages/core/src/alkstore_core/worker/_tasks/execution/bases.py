@@ -1,0 +1,42 @@
+"""Begin the `Basis` of an attempt with what the worker has committed in order to start it."""
+
+from __future__ import annotations
+
+import threading
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._state import keys
+from alkstore_core._store.basis import Basis, read_versions
+from alkstore_core._store.records import Records
+from alkstore_core.headers import is_ref
+from alkstore_core.support.stored_names import UNIQUE_HEADER
+from alkstore_core.tasks._definition.naming import enqueued_as
+from alkstore_core.worker._loop.jobs.fenced_outcomes import save_own_ack
+
+if TYPE_CHECKING:
+    from alkstore_core.spi import Session
+    from alkstore_core.store import Store
+    from alkstore_core.worker._loop.state import Run
+
+_creating: Final = threading.Lock()
+"""Two threads of a job may make its first calls of `once` at the same time."""
+
+
+def begin_basis(run: Run, epoch: str, task: str, store: Store) -> None:
+    """Set `run.basis`, unless it is set."""
+    basis = Basis(run.job, epoch)
+    if run.lock:
+        basis.add(*run.lock)
+    if is_ref(digest := (run.job.headers or {}).get(UNIQUE_HEADER, "")):
+        key = keys.unique(enqueued_as(task, run.job.queue), digest)
+        basis.conditions.append(partial(_has_freed, key, run.ref))
+    with _creating:
+        run.basis = basis = run.basis or basis
+    if run.route.executor.has_middlewares:
+        run.handle._save_ack = partial(save_own_ack, Records(store), basis)  # noqa: SLF001
+
+
+async def _has_freed(key: str, ref: str, session: Session) -> bool:
+    """Return false if a job has got back its unique key, so that enqueues expect it to start."""
+    return await read_versions(session, (key,)) != {key: ref}
