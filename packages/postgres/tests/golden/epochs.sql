@@ -37,8 +37,34 @@ FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS J
 WHERE (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $3::VARCHAR ORDER BY writes.key ON CONFLICT (key) DO UPDATE SET value = excluded.value, version = excluded.version, expires_at = excluded.expires_at, owner = excluded.owner)
  SELECT (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $3::VARCHAR AS anon_2;
 
+-- SWAP_ONE
+WITH matching AS MATERIALIZED
+(SELECT latest.place AS place
+FROM (SELECT __alkstore_records.ctid AS place, alkstore.__alkstore_records.version AS version, alkstore.__alkstore_records.expires_at IS NULL OR alkstore.__alkstore_records.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) OR alkstore.__alkstore_records.owner IS NOT NULL AS present
+FROM alkstore.__alkstore_records JOIN generate_series(1, (SELECT 1)) AS one_row ON true
+WHERE alkstore.__alkstore_records.key >= $2::VARCHAR AND alkstore.__alkstore_records.key <= $2::VARCHAR ORDER BY alkstore.__alkstore_records.key DESC
+ LIMIT 1) AS latest
+WHERE latest.present AND latest.version = $3::VARCHAR AND (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $4::VARCHAR),
+swapped AS
+(UPDATE alkstore.__alkstore_records SET value=$5::VARCHAR, version=$6::VARCHAR, expires_at=CASE WHEN ($7::BIGINT > 9223372036854775807 - (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $7::BIGINT END, owner=$8::VARCHAR WHERE (__alkstore_records.ctid = (SELECT matching.place
+FROM matching)) AND alkstore.__alkstore_records.version = $3::VARCHAR AND (alkstore.__alkstore_records.expires_at IS NULL OR alkstore.__alkstore_records.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) OR alkstore.__alkstore_records.owner IS NOT NULL) RETURNING 1)
+ SELECT EXISTS (SELECT *
+FROM matching) AS anon_1, EXISTS (SELECT *
+FROM swapped) AS anon_2
+WHERE (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $4::VARCHAR;
+
 -- SWAP
-UPDATE alkstore.__alkstore_records SET value=$1::VARCHAR, version=$2::VARCHAR, expires_at=CASE WHEN ($3::BIGINT > 9223372036854775807 - (SELECT coalesce($4::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($4::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $3::BIGINT END, owner=$5::VARCHAR WHERE alkstore.__alkstore_records.key = $6::VARCHAR AND alkstore.__alkstore_records.version = coalesce($7::VARCHAR, alkstore.__alkstore_records.version) AND (alkstore.__alkstore_records.expires_at IS NULL OR alkstore.__alkstore_records.expires_at > (SELECT coalesce($4::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) OR alkstore.__alkstore_records.owner IS NOT NULL) AND (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $8::VARCHAR;
+WITH swapped AS
+(INSERT INTO alkstore.__alkstore_records (key, value, version, expires_at, owner) SELECT (writes.value ->> 0) AS json_extract_1, (writes.value ->> 1) AS json_extract_2, (writes.value ->> 2) AS json_extract_3, CASE WHEN ((writes.value ->> 3)::bigint > 9223372036854775807 - (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + (writes.value ->> 3)::bigint END AS anon_1, (writes.value ->> 4) AS json_extract_4
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS writes
+WHERE ((writes.value ->> 0) IN (SELECT alkstore.__alkstore_records.key
+FROM alkstore.__alkstore_records
+WHERE alkstore.__alkstore_records.key = ANY (ARRAY(SELECT (versions.value ->> 0) AS json_extract_5
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($3::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS versions)) AND ((alkstore.__alkstore_records.key, alkstore.__alkstore_records.version) IN (SELECT (versions.value ->> 0) AS json_extract_5, (versions.value ->> 1) AS json_extract_6
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($3::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS versions)) IS TRUE AND (alkstore.__alkstore_records.expires_at IS NULL OR alkstore.__alkstore_records.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) OR alkstore.__alkstore_records.owner IS NOT NULL) AND (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $4::VARCHAR ORDER BY alkstore.__alkstore_records.key FOR UPDATE)) IS TRUE ORDER BY writes.key ON CONFLICT (key) DO UPDATE SET value = excluded.value, version = excluded.version, expires_at = excluded.expires_at, owner = excluded.owner RETURNING alkstore.__alkstore_records.key)
+ SELECT swapped.key
+FROM swapped UNION ALL SELECT NULL AS anon_2
+WHERE (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) != $4::VARCHAR;
 
 -- DISCARD
 WITH free AS MATERIALIZED
@@ -50,7 +76,9 @@ FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS J
 gone AS
 (DELETE FROM alkstore.__alkstore_records WHERE alkstore.__alkstore_records.key = ANY (ARRAY(SELECT free.key
 FROM free)) RETURNING alkstore.__alkstore_records.key)
- SELECT (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $3::VARCHAR AS anon_1;
+ SELECT (SELECT count(*) AS count_1
+FROM gone) AS anon_1
+WHERE (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $3::VARCHAR;
 
 -- CLAIM
 WITH checked AS MATERIALIZED

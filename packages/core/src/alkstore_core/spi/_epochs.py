@@ -34,14 +34,21 @@ class EpochSession:
         """Call `add_records` in this epoch. In another, write nothing and return `None`."""
         return None
 
-    async def swap_record_in(self, epoch: str, write: RecordWrite, version: str) -> bool:
-        """Call `swap_record` in this epoch. In another, write nothing and return false."""
-        return False
+    async def swap_records_in(
+        self, epoch: str, swaps: Sequence[tuple[RecordWrite, str]]
+    ) -> set[str] | None:
+        """Call `swap_records` in this epoch. In another, write nothing and return `None`."""
+        return None
 
     async def put_records_in(self, epoch: str, writes: Sequence[RecordWrite]) -> bool:
         """Call `put_records` in this epoch and return true. In another, only return false."""
         return False
 
-    async def discard_records_in(self, epoch: str, versions: Sequence[tuple[str, str]]) -> bool:
-        """Call `discard_records` in this epoch and return true. In another, only return false."""
-        return False
+    async def discard_records_in(
+        self, epoch: str, versions: Sequence[tuple[str, str]]
+    ) -> int | None:
+        """Call `discard_records` in this epoch, and return how many records it has deleted.
+
+        In another epoch, write nothing and return `None`.
+        """
+        return None

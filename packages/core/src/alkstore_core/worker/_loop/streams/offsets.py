@@ -8,6 +8,7 @@ import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._process.timers import Alarm
+from alkstore_core._store.fencing import read_epoch
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError
 from alkstore_core.support.outages import OutageLog, outages_of
@@ -97,9 +98,8 @@ class Offsets:
 
     async def read_epoch(self) -> bool:
         """Let the store report a new epoch. Return false if the database has not answered."""
-        records = Records(self._store)
         with contextlib.suppress(AlkstoreError):
-            records.runtime.epochs.note(await records.reader().read_epoch())
+            await read_epoch(Records(self._store))
             return True
         return False
 
