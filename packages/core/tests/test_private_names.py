@@ -29,6 +29,7 @@ USES = [
         lambda kind: kind({}),
         """atomic_blocks autocommit close_if_health_check_failed health_check_done in_atomic_block
         is_in_memory_db is_usable validate_no_broken_transaction wrap_database_errors
+        commit_on_exit on_commit run_on_commit
         creation.clone_test_db creation.connection creation.create_test_db
         creation.set_as_test_mirror ops.execute_sql_flush""",
     ),

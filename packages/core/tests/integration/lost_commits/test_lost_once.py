@@ -1,0 +1,280 @@
+"""`once` across a new epoch, on every kind of connection."""
+
+import asyncio
+import contextlib
+
+import asyncpg
+import psycopg
+import pytest
+from django.db import transaction
+from join_clients import KINDS, connect, done
+from server import sqlalchemy_url
+from sqlalchemy import create_engine, text
+
+from alkstore_core import current_job
+from alkstore_core._state import keys
+from alkstore_core._store.records import Records, record
+from alkstore_core.worker import Fail
+
+pytestmark = [pytest.mark.slow, pytest.mark.drivers]
+
+ALL = [kind for kind in KINDS if "sqlite" not in kind]
+UNWATCHED = [kind for kind in ALL if kind.startswith("raw-psycopg")]
+WATCHED = [kind for kind in ALL if kind not in UNWATCHED]
+OWNERS = ["pool-asyncpg", "connection-psycopg", "scoped-asyncpg", "django-psycopg"]
+
+
+@pytest.fixture(autouse=True)
+def _allow_django_on_the_loop(monkeypatch):
+    monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
+
+
+async def book(client, entry):
+    """Add an entry once, in the client's open transaction."""
+    if await current_job().once(client.subject, entry):
+        await client.execute(f"INSERT INTO ledger VALUES ('{entry}')")
+
+
+def savepoint(client):
+    """Return the savepoint that the driver or framework provides."""
+    is_asyncpg = isinstance(client.subject, asyncpg.Connection)
+    return client.subject.transaction() if is_asyncpg else client.savepoint()
+
+
+@contextlib.asynccontextmanager
+async def undone(manager):
+    """Roll a transaction or savepoint back after the block."""
+    with contextlib.suppress(KeyError):
+        async with manager as entered:
+            yield entered
+            raise KeyError
+
+
+async def across_failover(bank, kind, before, **options):
+    """Run a job that calls `before` with a client, fails over, and then books a credit."""
+
+    @bank.task(**options)
+    async def transfer():
+        bank.runs += 1
+        bank.lag()
+        async with connect(kind, bank.url) as client:
+            await before(client)
+        await bank.fail_over_async()
+        async with connect(kind, bank.url) as client, client.transaction():
+            await book(client, "credit")
+
+    status = await bank.finish(await transfer.enqueue())
+    assert (status.state, status.attempts) == ("succeeded", 1)
+    return bank.runs, bank.ledger()
+
+
+@pytest.mark.parametrize("kind", ALL)
+async def test_lost_debit_is_repeated_before_the_credit(bank, kind):
+    """The rollbacks around a committed `once` do not hide its loss."""
+
+    async def debit(client):
+        async with client.transaction(), savepoint(client):
+            await book(client, "debit")
+            async with undone(savepoint(client)):
+                await client.execute("SELECT 1")
+        async with undone(client.transaction()):
+            await book(client, "debit")
+
+    assert await across_failover(bank, kind, debit) == (2, ["debit", "credit"])
+    assert len(bank.logged("job.commits_lost")) == 1
+    assert not bank.logged("settling.late")
+
+
+@pytest.mark.parametrize("kind", WATCHED)
+async def test_rolled_back_once_is_no_loss(bank, kind):
+    """After a rollback, a rolled-back savepoint or a failed commit, a restart repeats nothing."""
+    bank.loses = False
+
+    async def roll_back(client):
+        async with undone(client.transaction()):
+            await book(client, "whole")
+        for _ in range(2):
+            async with client.transaction(), undone(savepoint(client)):
+                await book(client, "outer")
+                async with savepoint(client):
+                    await book(client, "inner")
+        async with client.transaction():
+            await book(client, "debit")
+        with pytest.raises(Exception, match="duplicate key"):  # noqa: PT012 - the commit raises.
+            async with client.transaction():
+                await book(client, "rejected")
+                await client.execute("INSERT INTO ledger VALUES ('debit')")
+
+    assert await across_failover(bank, kind, roll_back) == (1, ["debit", "credit"])
+
+
+@pytest.mark.parametrize("kind", OWNERS)
+async def test_once_on_a_broken_connection_is_no_loss(bank, kind):
+    """A job that carries on after the restart has ended its transaction is not repeated."""
+    bank.loses = False
+
+    async def break_off(client):
+        with contextlib.suppress(Exception):
+            async with client.transaction():
+                await book(client, "broken")
+                await client.execute("SELECT pg_terminate_backend(pg_backend_pid())")
+
+    assert await across_failover(bank, kind, break_off) == (1, ["credit"])
+
+
+@pytest.mark.parametrize("kind", ["connection-psycopg", "raw-asyncpg"])
+async def test_commit_in_plain_sql_is_not_taken_for_a_rollback(bank, kind):
+    """The rollback that follows an application's own COMMIT undoes nothing."""
+
+    async def debit(client):
+        async with undone(client.transaction()):
+            await book(client, "debit")
+            await client.execute("commit")
+
+    assert await across_failover(bank, kind, debit) == (2, ["debit", "credit"])
+
+
+async def test_failing_django_hook_is_not_taken_for_a_rollback(bank):
+    """Django drops the commit hooks behind one that raises, although it has committed."""
+
+    async def debit(client):
+        with contextlib.suppress(ZeroDivisionError), transaction.atomic():
+            transaction.on_commit(lambda: 1 / 0)
+            await book(client, "debit")
+
+    assert await across_failover(bank, "django-psycopg", debit) == (2, ["debit", "credit"])
+
+
+async def test_django_with_manual_commits(bank):
+    """Without autocommit, Django runs no commit hooks, so they say nothing."""
+
+    async def debit(client):
+        transaction.set_autocommit(False)
+        with transaction.atomic():
+            await book(client, "debit")
+        transaction.commit()
+
+    assert await across_failover(bank, "django-psycopg", debit) == (2, ["debit", "credit"])
+
+
+async def test_rollbacks_of_the_stores_own_transactions_are_no_loss(bank):
+    """That includes a savepoint on `tx.connection`."""
+    bank.loses = False
+
+    async def roll_back(_):
+        async with undone(bank.store.transaction()) as tx:
+            await current_job().once(tx, "whole")
+        async with bank.store.transaction() as tx, undone(tx.connection.begin_nested()):
+            await current_job().once(tx, "part")
+
+    assert await across_failover(bank, "raw-asyncpg", roll_back) == (1, ["credit"])
+
+
+@pytest.mark.parametrize(("name", "runs"), [("other", 2), ("credit", 1)])
+async def test_unreported_rollback_repeats_the_job_unless_its_name_comes_next(bank, name, runs):
+    """A plain psycopg connection does not report its rollbacks."""
+    bank.loses = False
+
+    async def roll_back(client):
+        async with undone(client.transaction()):
+            await book(client, name)
+
+    assert await across_failover(bank, "raw-psycopg", roll_back) == (runs, ["credit"])
+
+
+async def test_failure_after_an_unreported_rollback_is_saved(bank):
+    """A job whose error has rolled a `once` back keeps that error across a restart."""
+
+    @bank.task()
+    def refuse():
+        bank.runs += 1
+        with psycopg.connect(bank.url) as connection:
+            current_job().once_sync(connection)
+            bank.fail_over()
+            raise Fail("no funds")
+
+    status = await bank.finish(await refuse.enqueue())
+    assert (status.last_error, bank.runs) == ("no funds", 1)
+
+
+@pytest.mark.parametrize("ending", ["success", "sleep"])
+async def test_unwatched_once_is_checked_before_a_success_or_a_wait(bank, ending):
+    """Only a failure is taken as a sign that a missing marker was rolled back."""
+
+    @bank.task()
+    async def debit():
+        bank.lag()
+        async with connect("raw-psycopg", bank.url) as client, client.transaction():
+            await book(client, "debit")
+        if not bank.has_failed_over:
+            await bank.fail_over_async()
+            await done(ending == "sleep" and current_job().sleep("nap", 3600))
+
+    await bank.finish(await debit.enqueue())
+    assert bank.ledger() == ["debit"]
+
+
+@pytest.mark.parametrize("level", ["REPEATABLE READ", "SERIALIZABLE"])
+async def test_old_snapshot_is_no_loss(bank, loses, level):
+    """A transaction may hold two markers, and its snapshot may lack a step of the new epoch."""
+    engine = create_engine(sqlalchemy_url(bank.url, "psycopg"), isolation_level=level)
+
+    @bank.task()
+    def transfer():
+        job, bank.runs = current_job(), bank.runs + 1
+        bank.lag()
+        job.step_sync("before", int)
+        bank.fail_over()
+        with engine.begin() as tx:
+            tx.execute(text("SELECT 1"))
+            assert job.once_sync(tx, "debit")
+            job.step_sync("after", int)
+            assert job.once_sync(tx, "credit")
+
+    status = await bank.finish(await transfer.enqueue())
+    engine.dispose()
+    assert (status.state, status.attempts, bank.runs) == ("succeeded", 1, 1 + loses)
+
+
+async def test_transaction_checks_for_itself_without_a_second_connection(bank, loses, monkeypatch):
+    """The check does not depend on a free connection in the store's pool."""
+    monkeypatch.setattr("alkstore_core.tasks._running.once.OUTSIDE_TIMEOUT_S", 0)
+    result = await across_failover(bank, "raw-asyncpg", lambda _: bank.book("debit"))
+    assert result == (1 + loses, ["debit", "credit"])
+
+
+async def test_marker_of_an_overlapping_delivery_is_relied_on(bank):
+    """A `once` that has returned false is repeated if the marker that it saw is lost."""
+
+    async def skip(client):
+        if not bank.has_failed_over:
+            marker = keys.once(current_job().id, "debit")
+            await (await Records(bank.store).writer()).put_records([record(marker, None)])
+        async with client.transaction():
+            await book(client, "debit")
+
+    assert await across_failover(bank, "raw-asyncpg", skip) == (2, ["debit", "credit"])
+
+
+async def test_step_that_a_timeout_interrupts_is_not_saved_without_its_once(bank, monkeypatch):
+    """The value of such a step commits with the attempt's failure, which must check it."""
+    add = bank.store._runtime.engine.auto.add_records_in
+
+    async def interrupted(*arguments):
+        if not bank.has_failed_over:
+            await bank.fail_over_async()
+            raise asyncio.CancelledError
+        return await add(*arguments)
+
+    async def debit():
+        async with connect("raw-psycopg", bank.url) as client, client.transaction():
+            await book(client, "debit")
+
+    @bank.task()
+    async def transfer():
+        bank.lag()
+        await current_job().step("debit", debit)
+
+    monkeypatch.setattr(bank.store._runtime.engine.auto, "add_records_in", interrupted)
+    await bank.finish(await transfer.enqueue())
+    assert bank.ledger() == ["debit"]
