@@ -1,4 +1,4 @@
-"""Run a module of the benchmarks with the packages of this checkout, or those of release 0.7."""
+"""Run a module of the benchmarks with the packages of this checkout, or those of a release."""
 
 import json
 import os
@@ -13,12 +13,13 @@ from typing import Any
 ROOT = Path(__file__).parents[1]
 BASELINE = "79606609"
 """Release 0.7."""
+RELEASE_0_8 = "638d663c"
 
 
 @contextmanager
-def baseline() -> Iterator[Path]:
-    """Yield a folder with the packages of the baseline."""
-    archive = subprocess.check_output(["git", "archive", BASELINE, "packages/*/src/*"], cwd=ROOT)
+def baseline(commit: str = BASELINE) -> Iterator[Path]:
+    """Yield a folder with the packages of a release."""
+    archive = subprocess.check_output(["git", "archive", commit, "packages/*/src/*"], cwd=ROOT)
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
         yield Path(folder)
