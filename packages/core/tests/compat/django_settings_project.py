@@ -46,6 +46,8 @@ if not __version__.startswith("0.3."):
     ALKSTORE["OPTIONS"]["pool_size"] = 4
 if not __version__.startswith(("0.3.", "0.4.", "0.5.")):
     ALKSTORE["TENANT_ATTRIBUTES"] = ["organization"]
+if not __version__.startswith(("0.3.", "0.4.", "0.5.", "0.6.", "0.7.")):
+    ALKSTORE["KEEP_LOGS"] = True
 TASK_OPTIONS = {
     "max_attempts": 2,
     "backoff": 1,
@@ -96,6 +98,7 @@ urlpatterns = [
     path("admin/", admin.site.urls),
 ]
 seen = set()
+logger = logging.getLogger("shop")
 
 
 async def middleware(_job, call_next):
@@ -132,6 +135,7 @@ def alert(dead: DeadJob) -> None:
 def decline() -> None:
     """Note where the job runs, and fail."""
     seen.add(f"{current_job().job.queue} in {current_job().shard}")
+    logger.warning("declining")
     raise Fail("declined")
 
 
@@ -150,12 +154,15 @@ async def steps() -> None:
 def effects():
     """Run a job, and return what shows that the settings are used."""
     call_command("migrate", verbosity=0)
-    decline.using(queue="mail", shard="eu").enqueue_sync()
+    ref = decline.using(queue="mail", shard="eu").enqueue_sync()
     call_command("alkstore", "--shard", "eu", "status", "--json", stdout=(out := io.StringIO()))
     seen.update(f"status lists {q['name']}" for q in json.loads(out.getvalue())["named_queues"])
     if "TENANT_ATTRIBUTES" in ALKSTORE:
         steps.enqueue_sync()
     call_command("alkstore", "worker", "--burst")
+    if "KEEP_LOGS" in ALKSTORE:
+        call_command("alkstore", "--shard", "eu", "logs", ref.id, stdout=(out := io.StringIO()))
+        seen.add(f"logged {'declining' in out.getvalue()}")
     seen.add(f"imported {'shop_tasks' in sys.modules}")
     decline.bind().schedule_sync("nightly", cron="0 3 * * *")
     seen.update(f"cron in {each.timezone}" for each in app.schedules_sync())

@@ -88,6 +88,10 @@ def anonymize():
         name = "alkstore_core.worker._tasks.workflows.engine.run_state.storable_error"
         storable, folder = pkgutil.resolve_name(name), f"{Path(__file__).parent}/"
         mock.patch(name, lambda error: storable(error).replace(folder, "")).start()
+    if RELEASE.has_chains:
+        # Logs and workers' reports have stacks.
+        name = "alkstore_core._attempts.stacks.storable_error"
+        mock.patch(name, lambda file: Path(storable(file)).name).start()
 
 
 def public_names(checkout):
@@ -311,6 +315,7 @@ async def record_later_features(scratch, databases, pg_dump):
     names += ["forks", "enqueues", "kept"] if RELEASE.has_forks else []
     names += ["strict", "holds", "sets", "models"] if RELEASE.has_holds else []
     names += ["conversations", "replays", "trims"] if RELEASE.has_conversations else []
+    names += ["chains", "incidents"] if RELEASE.has_chains else []
     for name in names:
         path = scratch / f"{name}.sqlite"
         with databases.empty() as postgres:
@@ -329,6 +334,7 @@ async def record_later_features(scratch, databases, pg_dump):
     later += [routes.fork_page] if RELEASE.has_forks else []
     later += [routes.hold_page] if RELEASE.has_holds else []
     later += [routes.conversation_page] if RELEASE.has_conversations else []
+    later += [routes.incident_page] if RELEASE.has_chains else []
     for probe in (routes.sharded_page, routes.metrics, *later):
         save(probe.__name__, await probe(RELEASE, scratch / probe.__name__))
 

@@ -49,6 +49,11 @@ class Release:
         """Whether it has inboxes, `check_arguments`, saved set orders and records of trims."""
         return self.version not in {"0.1", "0.2", "0.3", "0.4", "0.5", "0.6"}
 
+    @property
+    def has_chains(self):
+        """Whether it has chains, idempotency keys, job logs, setbacks and consumers' states."""
+        return self.version not in {"0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7"}
+
     def recorded(self, name):
         """Load a JSON recording."""
         return json.loads((self.directory / f"{name}.json").read_bytes())
@@ -66,10 +71,12 @@ COMMITS = {
     "0.5": "77031ac3",
     "0.6": "96be6865",
     "0.7": "79606609",
+    "0.8": "638d663c",
 }
 RELEASES = {version: Release(version, commit) for version, commit in COMMITS.items()}
 LATEST = list(RELEASES)[-1]
 WITH_BRANCHES = [version for version, release in RELEASES.items() if release.has_branches]
+WITH_CHAINS = [version for version, release in RELEASES.items() if release.has_chains]
 WITH_CONVERSATIONS = [version for version, release in RELEASES.items() if release.has_conversations]
 WITH_FLOWS = [version for version, release in RELEASES.items() if release.has_flows]
 WITH_FORKS = [version for version, release in RELEASES.items() if release.has_forks]

@@ -84,6 +84,23 @@ CONVERSATION_PAGES = {
     "/job?ref={ref}": "discard-message",
     "/jobs?state=suspended": "at a race",
 }
+INCIDENT_PAGES = {
+    "/": "ünreadable",
+    "/consumer?stream=örders&consumer=failing": "nö route",
+    "/skip-event?stream=örders&consumer=stopped&offset=2": "skip-event",
+    "/move-consumer?stream=örders&consumer=paused&to=start": "move-consumer",
+    "/remove-consumer?stream=örders&consumer=moved": "remove-consumer",
+    "/trim?stream=örders&age=1s&unread=delete": "horizon",
+    "/shards/eu/job?ref={ref}": "rän hang:old",
+}
+INCIDENT_ACTIONS = (
+    "/pause-consumer?stream=örders&consumer=running",
+    "/skip-event?stream=örders&consumer=stopped&offset=2",
+    "/move-consumer?stream=örders&consumer=paused&offset=1&previous=3",
+    "/resume-consumer?stream=örders&consumer=paused",
+    "/remove-consumer?stream=örders&consumer=moved",
+    "/trim?stream=örders&horizon=1",
+)
 
 
 def _client(app):
@@ -221,6 +238,25 @@ async def conversation_page(release, directory):
         found["messages"] = [f"{each.name} {each.state}" for each in messages]
         for name, store in (("main", main), ("shard", shard)):
             found[f"dead in {name}"] = [len(await Fleet(store).search(state="dead"))]
+    return found
+
+
+async def incident_page(release, directory):
+    """Return the facts about the pages, actions and metrics that release 0.8 added."""
+    release.copy_files(directory)
+    ref = release.recorded("sqlite_chains")["refs"]["in a step"]
+    clock = ManualClock(MIDNIGHT + 600)
+    async with (
+        SqliteStore(directory / "incidents.sqlite", clock=clock) as main,
+        SqliteStore(directory / "chains.sqlite", clock=clock) as shard,
+        _client(status_app(App(main, shards={"eu": shard}), token=TOKEN, actions=True)) as client,
+    ):
+        found = await _shown(client, INCIDENT_PAGES, ref)
+        found["/metrics"] = _labels(await client.get("/metrics"))
+        for path in INCIDENT_ACTIONS:
+            found[f"POST {path}"] = await _post(client, path, {})
+        consumers = await Fleet(main).consumers()
+        found["consumers"] = [f"{each.name}: {each.state} at {each.offset}" for each in consumers]
     return found
 
 

@@ -52,7 +52,7 @@ async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, e
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on(f"sqlite-{LATEST}")
+@pytest.mark.repeat_on(f"sqlite-{LATEST}|0.5")
 async def test_old_workflows_with_branches_finish_under_the_current_code(flows, refs, clock):
     """A worker of an earlier release was killed in the middle of workflows with concurrent
     branches. The current code finishes each with the right result, and repeats no saved step.

@@ -56,7 +56,7 @@ async def test_an_old_held_job_keeps_its_unique_key(store, recorded):
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on("postgres|0.6")
+@pytest.mark.repeat_on("postgres|0.[67]")
 async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded, clock):
     """The current code is deployed with a workflow that still breaks the rules. It tries the jobs
     whose hold a deploy may end, and holds them again for the same reason, without running a step.
