@@ -15,6 +15,7 @@ METHODS: Final = (
     *("find_jobs", "locate_jobs", "locate_latest", "locate_latest_many", "has_job"),
     *("insert_many", "delete_unclaimed", "reserve_jobs", "keep_finished"),
     *("try_insert_unique", "try_replace_unique", "try_insert_in_line", "try_insert_once"),
+    *("read_epoch", "add_records_in", "swap_records_in", "put_records_in", "discard_records_in"),
 )
 """The methods that task features call in a joined transaction, with their own `spi` property."""
 
