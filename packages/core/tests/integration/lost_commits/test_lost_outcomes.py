@@ -111,8 +111,8 @@ async def test_acknowledgement_by_a_middleware_is_checked(bank, loses):
     """`JobHandle.ack` returns false after a loss, and the job starts over."""
     answers = []
 
-    async def acknowledge(call, handle):
-        await call(handle)
+    async def acknowledge(handle, call_next):
+        await call_next()
         answers.append(await handle.ack())
 
     @bank.app.task(middlewares=[acknowledge])
