@@ -146,6 +146,7 @@ async def test_due_jobs_of_many_queues_are_made_ready_together(store, clock, use
     queue. Each later claim needs one statement.
     """
     ids, shares = await spread(store, 100, 100)
+    assert await claim(store, shares) == []  # A store's first claim also checks a privilege.
     await clock.advance(1)
     for start in range(0, 100, 30):
         used.clear()
