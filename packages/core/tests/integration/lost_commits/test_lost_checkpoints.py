@@ -10,6 +10,7 @@ from waiting import until
 
 from alkstore_core import current_job
 from alkstore_core.worker import Fail, TaskFailed
+from alkstore_core.worker._tasks.workflows.engine import children
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 
 pytestmark = pytest.mark.slow
@@ -151,3 +152,30 @@ async def test_child_that_a_running_parent_has_seen_end(bank, loses, ending, mon
     monkeypatch.setattr(Checkpoint, "add", add_after_failover)
     await assert_starts_over(bank, await parent.enqueue(), loses)
     assert bank.ledger() == ["debit", "credit"]
+
+
+async def test_redriven_parent_relies_on_the_restart_of_its_child(bank, loses, monkeypatch):
+    """It must not wait for a child whose redrive has been lost."""
+    note_start = children._note_start
+
+    def note_after_failover(point, started):
+        if bank.runs:
+            bank.fail_over()
+        note_start(point, started)
+
+    @bank.task()
+    def child():
+        if not bank.runs:
+            raise Fail("rejected")
+
+    @bank.task(name="parent", max_attempts=2)
+    def parent():
+        if bank.runs:
+            bank.lag()
+        current_job().call_sync("child", child.bind())
+
+    monkeypatch.setattr(children, "_note_start", note_after_failover)
+    assert (await bank.finish(ref := await parent.enqueue())).state == "failed"
+    bank.runs = 1
+    await bank.store.queue("parent").redrive(1)
+    await assert_starts_over(bank, ref, loses)

@@ -278,3 +278,15 @@ async def test_step_that_a_timeout_interrupts_is_not_saved_without_its_once(bank
     monkeypatch.setattr(bank.store._runtime.engine.auto, "add_records_in", interrupted)
     await bank.finish(await transfer.enqueue())
     assert bank.ledger() == ["debit"]
+
+
+async def test_two_servers_do_not_vouch_for_each_other(bank, monkeypatch):
+    """If the store's pool reaches another server, the application's transaction checks itself."""
+
+    @contextlib.asynccontextmanager
+    async def on_old_primary(_records):
+        yield None, "the old primary"
+
+    monkeypatch.setattr("alkstore_core.tasks._running.once.transaction_with_epoch", on_old_primary)
+    result = await across_failover(bank, "raw-asyncpg", lambda _: bank.book("debit"))
+    assert result == (2, ["debit", "credit"])

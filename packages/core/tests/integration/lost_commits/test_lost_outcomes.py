@@ -212,3 +212,20 @@ async def test_group_does_not_move_on_from_a_lost_success(bank, monkeypatch):
     await in_group.enqueue("debit")
     await bank.finish(await in_group.enqueue("credit"))
     assert (ran, bank.ledger()) == (["debit", "debit", "credit"], ["debit", "credit"])
+
+
+async def test_outcome_is_checked_after_the_worker_has_seen_the_new_epoch(bank):
+    """The epoch of another job's claim says nothing about this job's commits."""
+
+    @bank.task()
+    async def other():
+        pass
+
+    @bank.task()
+    async def debit():
+        await debit_and_fail_over(bank)
+        await other.enqueue()
+        await until(lambda: bank.logged("epoch.changed"))
+
+    await bank.finish(await debit.enqueue())
+    assert bank.ledger() == ["debit"]
