@@ -6,6 +6,7 @@ to skip the tests that need it.
 
 import os
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
@@ -72,6 +73,12 @@ class PgBouncer:
         """The URL that reaches the server through the pooler."""
         login = self._server.netloc.rpartition("@")[0]
         return self._server._replace(netloc=f"{login}@127.0.0.1:{self._port}").geturl()
+
+    def repoint(self, port: int) -> None:
+        """Switch to the server on another port, while the clients stay connected."""
+        file = self._home / "pgbouncer.ini"
+        file.write_text(file.read_text().replace(f"port={self._server.port}", f"port={port}"))
+        self._process.send_signal(signal.SIGHUP)
 
     def __enter__(self) -> Self:
         host, port = self._server.hostname, self._server.port or 5432

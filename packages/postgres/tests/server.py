@@ -163,13 +163,13 @@ class Cluster:
 class Server:
     """A server started by the tests. It keeps its port across restarts."""
 
-    def __init__(self, cluster: Cluster, directory: Path) -> None:
+    def __init__(self, cluster: Cluster, directory: Path, port: int = 0) -> None:
         self._cluster = cluster
         self._directory = directory
         self._process: subprocess.Popen | None = None
         self._log = directory / "log"
         self.data = directory / "data"
-        with socket.create_server(("127.0.0.1", 0)) as free:
+        with socket.create_server(("127.0.0.1", port)) as free:
             self.port = free.getsockname()[1]
 
     @property
@@ -210,15 +210,15 @@ class Server:
             self._process.wait()
             self._process = None
 
-    def standby(self) -> "Server":
-        """Start a standby that replicates this server."""
+    def standby(self, port: int = 0) -> "Server":
+        """Start a standby that replicates this server, by default on any free port."""
         directory = self._cluster.directory()
         self._cluster.run(
             self._cluster.bin / "pg_basebackup",
             *("-h", "127.0.0.1", "-p", self.port, "-U", "postgres", "-D", directory / "data"),
             *("--write-recovery-conf", "--checkpoint=fast", "--no-sync"),
         )
-        server = Server(self._cluster, directory)
+        server = Server(self._cluster, directory, port)
         server.start()
         return server
 

@@ -5,7 +5,6 @@ import pytest
 from alkstore_core._store.basis import Basis, LostCommitsError, MissingClaimError
 from alkstore_core._store.records import Records, record
 
-
 pytestmark = pytest.mark.slow
 
 

@@ -175,7 +175,8 @@ async def test_redriven_parent_relies_on_the_restart_of_its_child(bank, loses, m
         current_job().call_sync("child", child.bind())
 
     monkeypatch.setattr(children, "_note_start", note_after_failover)
-    assert (await bank.finish(ref := await parent.enqueue())).state == "failed"
+    ref = await parent.enqueue()
+    assert (await bank.finish(ref)).state == "failed"
     bank.runs = 1
     await bank.store.queue("parent").redrive(1)
     await assert_starts_over(bank, ref, loses)
