@@ -11,6 +11,8 @@
 | `sql_view` | Stores a job as an `INSERT` into the enqueue view does |
 | `loop`, `threads`, `determinism` | Virtual time, and an order of execution that a seed fixes |
 | `engine`, `databases` | Inject faults between a worker and a real engine |
+| `failovers`, `epochs` | Restart the database, lose its last commits, and rewind the history |
+| `planted_failovers` | Plants bugs in the handling of lost commits, which a seed must catch |
 | `model`, `workflow`, `check_*` | Compare the history with the guides' promises |
 | `replacing` | Generates, runs and checks the scenarios for `replace=True` |
 | `strictness` | Rewrites a scenario's workflows for `App.workflow` |

@@ -12,12 +12,16 @@ import signal
 import sys
 import time
 from pathlib import Path
+from unittest import mock
+
+from alkstore_core._store.basis import Basis
 
 from .branching import generate_branching
 from .consumers.generating import CONSUMERS, generate_consumers
 from .conversations.generating import TALK, generate_conversations
 from .databases import DATABASES
 from .determinism import real_time
+from .failovers import SHARE, with_failovers
 from .holds import code, releases
 from .job_logs import with_logs
 from .replacing import generate_replacing
@@ -27,7 +31,8 @@ from .simulation import simulate
 from .source import source_of
 
 
-def _arguments():
+def parse(arguments=None):
+    """Return the command's options."""
     parser = argparse.ArgumentParser(prog="simulator", description=__doc__)
     add = parser.add_argument
     features = [*FEATURES, "unsaved_races", "strict", "switch", "holds", "logs"]
@@ -43,11 +48,14 @@ def _arguments():
     add("--holds", action="store_true", help="only deploys that change workflows or break rules")
     add("--conversations", action="store_true", help="only workflows that receive and publish")
     add("--consumers", action="store_true", help="only stream consumers and their operator")
+    add("--failovers", action="store_true", help="add failovers, most of which lose commits")
+    add("--restarts", action="store_true", help="add failovers that lose nothing")
+    add("--unverified", action="store_true", help="plant a bug: jobs ignore lost commits")
     add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
     add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")
     add("--no-shrink", action="store_true", help="print only the seed and the broken promises")
     add("--verbose", action="store_true", help="print the tasks' source and every run's log")
-    return parser.parse_args()
+    return parser.parse_args(arguments)
 
 
 def _scenarios(options):
@@ -65,16 +73,23 @@ def _scenarios(options):
     for seed in itertools.islice(itertools.count(first), count):
         if interrupts or (seconds is not None and real_time() - began > seconds):
             return
-        is_drawn = releases.is_drawn(seed, options.without, options.always)
-        draw = releases.generate_holds if options.holds or is_drawn else generate
-        draw = generate_burst if options.bursts else draw
-        draw = generate_branching if options.branches else draw
-        draw = generate_replacing if options.replacing else draw
-        draw = generate_conversations if options.conversations else draw
-        draw = generate_consumers if options.consumers else draw
-        scenario = draw(seed, options.without, options.always)
-        may_log = draw in {generate, generate_burst, generate_branching}
-        yield with_logs(scenario, options.without, options.always) if may_log else scenario
+        yield scenario_of(seed, options)
+
+
+def scenario_of(seed, options):
+    """Generate the scenario that the command's options select."""
+    is_drawn = releases.is_drawn(seed, options.without, options.always)
+    draw = releases.generate_holds if options.holds or is_drawn else generate
+    draw = generate_burst if options.bursts else draw
+    draw = generate_branching if options.branches else draw
+    draw = generate_replacing if options.replacing else draw
+    draw = generate_conversations if options.conversations else draw
+    draw = generate_consumers if options.consumers else draw
+    scenario = draw(seed, options.without, options.always)
+    may_log = draw in {generate, generate_burst, generate_branching}
+    scenario = with_logs(scenario, options.without, options.always) if may_log else scenario
+    share = 1 if options.failovers or options.restarts else SHARE * (options.seed is None)
+    return with_failovers(scenario, share, may_lose=not options.restarts)
 
 
 def _show(scenario, violations, log, *, with_source):
@@ -98,6 +113,9 @@ def _report(scenario, promise, runner, options):
     arguments += " --branches" * options.branches + " --bursts" * options.bursts
     arguments += " --replacing" * options.replacing + " --holds" * options.holds
     arguments += " --conversations" * options.conversations + " --consumers" * options.consumers
+    if "'failover'" in repr(scenario):
+        arguments += " --restarts" if options.restarts else " --failovers"
+    arguments += " --unverified" * options.unverified
     for flag in ("always", "without"):
         if features := getattr(options, flag):
             arguments += f" --{flag} {' '.join(features)}"
@@ -108,10 +126,12 @@ def _report(scenario, promise, runner, options):
 
 def main():
     """Run the command, and return its exit status."""
-    options = _arguments()
+    options = parse()
     began, count, failures, reported = real_time(), 0, [], set()
     with contextlib.ExitStack() as stack:
         runner = DATABASES[options.engine](stack)
+        if options.unverified:
+            stack.enter_context(mock.patch.object(Basis, "verify", mock.AsyncMock()))
         for scenario in _scenarios(options):
             count += 1
             violations, log = simulate(scenario, runner)

@@ -72,6 +72,7 @@ def _deaths(history, job):
         is_troubled = history.was_touched(job, before=at)
         if not (
             history.may_reject(job, error)
+            or history.died_of_loss(job, error)
             or (is_scripted and any(run.ending == "raised" for run in runs))
             or (is_troubled and any(text in error for text in _LOST_CLAIM))
             or (is_troubled and "DatabaseError" in error and _uses_database(history, job))
@@ -190,6 +191,9 @@ def _waiters(history, job):
 def _ledger(history):
     """`once` and `transaction` commit at most once, and `once` has if the job got past it."""
     counts = Counter((ref, name) for ref, name, _ in history.ledger)
+    calls = {(ref, c.name, c.value) for ref, job in history.jobs.items() for c in job.calls}
+    for ref, name, _ in (each for each in history.ledger if tuple(each) not in calls):
+        yield "commit order", f"{name} of {history.jobs.get(ref)} committed after a lost commit"
     for (ref, name), count in counts.items():
         if count > 1:
             yield "exactly once", f"{name} of {history.jobs[ref]} committed {count} times"

@@ -12,6 +12,8 @@ from .model import COORDINATED, ancestors, has_unsaved_race, is_opaque, stored_n
 _OF_FAILURES = {"job.dead", "job.failed", "step.failed"}
 _OF_TIMEOUTS = {"job.left_running", "job.hung", "job.raised_late", "job.lost", "settling.late"}
 _OF_TIMEOUTS |= {"thread.raised_late", "jobs.unsettled"}
+_OF_FAILOVERS = {"epoch.changed", "job.commits_lost"}
+"""`check_failovers` checks these."""
 _OF_CLAIMS = {
     "job.isolated": lambda history, claim: history.may_be_suspect(claim),
     "branch.failed": lambda _, claim: claim.run and claim.run.branches and claim.run.parked,
@@ -106,6 +108,12 @@ def _may_lack_checkpoints(branch):
 def _is_explained(history, worker, claims, record):
     if record.exc_info and isinstance(record.exc_info[1], _BUGS):
         return False
+    if record.event in _OF_FAILOVERS or _is_of_lost_claim(history, worker, record):
+        return True
+    return _has_cause(history, worker, claims, record)
+
+
+def _has_cause(history, worker, claims, record):
     if record.name == "asyncio":
         # A generated task ignores the failure of a branch that has lost a race.
         is_own = "coro=<part" in record.msg or "coro=<as_completed" in record.msg
@@ -132,6 +140,14 @@ def _is_explained(history, worker, claims, record):
     return record.levelno == logging.WARNING and (
         record.event == "burst.missed" or not history.is_calm(since, record.at, worker)
     )
+
+
+def _is_of_lost_claim(history, worker, record):
+    """Return whether a record may be about a run that a failover has taken out of the history."""
+    ids = {c.row.id for c in history.lost_claims if c.worker is worker and c.began < record.at}
+    if hasattr(record, "job_id"):
+        return record.job_id in ids
+    return bool(ids) and record.event in _OF_TIMEOUTS
 
 
 def _is_cut(history, run, record):
@@ -176,7 +192,8 @@ def _failures(history, claim):
 def _warnings(history, worker, claims):
     """A worker warns once about an `App.task` whose code gives it a cause."""
     names = {claim.row.id: claim.task for claim in claims}
-    counts = Counter((r.event, names[r.job_id]) for r in worker.records if r.event in _OF_TASKS)
+    records = (r for r in worker.records if not _is_of_lost_claim(history, worker, r))
+    counts = Counter((r.event, names[r.job_id]) for r in records if r.event in _OF_TASKS)
     for (event, name), count in counts.items():
         task = history.scenario["tasks"][name]
         causes = [node for node, _ in walk(task.get("body", [])) if _OF_TASKS[event](node)]
@@ -208,7 +225,8 @@ def _deaths(history):
             )
             if is_steady and not any(r.task_id == job.id and r.at < due for r in records):
                 yield "death log", f"{job} died at {died - 1000:.2f} s, which was not logged soon"
-        if job.enqueue and not least <= counts[job.id] <= most:
+        lost = sum(r.task_id == job.id and history.may_be_lost(r.at) for r in records)
+        if job.enqueue and not least <= counts[job.id] <= most + lost:
             yield "death log", f"{job} died {most} times, and was logged {counts[job.id]} times"
 
 
@@ -217,6 +235,7 @@ def _shutdown(history, worker, claims):
     if not history.is_calm(worker.ended, min(worker.exited, worker.grace_ends + 1), worker):
         return
     runs = [claim.run for claim in claims if claim.run]
+    runs += [c.lost_run for c in history.lost_claims if c.worker is worker and c.lost_run]
     idle = max([worker.ended, *(run.busy_until for run in runs)])
     if any(run.began > worker.ended + history.margin for run in runs):
         yield "shutdown", f"{worker} started a job after it was told to stop"

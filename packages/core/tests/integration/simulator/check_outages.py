@@ -12,7 +12,7 @@ from .check_prefetch import MAX_WAIT_S
 
 def check_outages(history):
     """Run this module's checks."""
-    failed = [claim for claim in history.all_claims if claim.failures]
+    failed = [claim for claim in history.all_claims if claim.failures and not claim.is_lost]
     for claim in failed:
         yield from _is_retried(history, claim)
     yield from _stops_starting(history, failed)

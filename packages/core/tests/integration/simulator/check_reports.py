@@ -11,6 +11,7 @@ from .model import find, stored_name
 from .workflow import has_failure
 
 REPORT_S = 2
+HEARTBEAT_S = 15
 ALIVE_S = 45
 _KEPT_ERRORS = 25
 _SAMPLE = 6
@@ -30,7 +31,11 @@ async def check_workers(world):
     # After a jump of the clock, a report has the old time until the worker measures it again.
     if any(at > now - 80 for at, _ in history.jumps):
         steady = []
-    if not len(steady) <= len(infos) <= sum(not each.has_left for each in history.workers):
+    # A failover can lose a report until the next heartbeat, and the deletion of one for good.
+    if any(ended > since - HEARTBEAT_S for _, ended in history.losses):
+        steady = []
+    present = sum(not w.has_left or history.may_be_lost(w.exited) for w in history.workers)
+    if not len(steady) <= len(infos) <= present:
         history.violate("workers", f"{len(infos)} are listed at {now - 1000:.2f} s")
     for worker in steady:
         claims = [claim for claim in history.all_claims if claim.worker is worker]
@@ -38,6 +43,7 @@ async def check_workers(world):
         for info in (each for each in infos if ids & {queue.worker_id for queue in each.queues}):
             listed = {(job.id, job.attempt) for job in info.jobs}
             most = {(c.row.id, c.row.attempts) for c in claims if c.settled > since}
+            most |= {(c.row.id, c.row.attempts) for c in history.lost_claims if c.worker is worker}
             running = (c for c in claims if c.started < since and c.run.ended > now)
             least = {(c.row.id, c.row.attempts) for c in running if history.is_sound(c)}
             is_stale = not 0 <= world.loop.now() - info.seen_at <= 18
@@ -73,7 +79,7 @@ async def check_statistics(world):
     period = 3600 if age < 3000 else 86_400
     summaries = {each.name: each for each in await fleet.tasks(period=period)}
     for task in world.scenario["tasks"]:
-        claims = [each for each in history.all_claims if each.task == task]
+        claims = _attempts_of(history, task)
         claims = [each for each in claims if SENT_HEADER not in each.row.headers]
         sure = [each for each in claims if _is_counted(history, each)]
         unsure = [each for each in claims if each not in sure and each.action != "release"]
@@ -103,11 +109,18 @@ async def check_statistics(world):
                 history.violate("statistics", f"{summary}, wait {longest}, after runs of {low} s")
 
 
+def _attempts_of(history, task):
+    """Return a task's claims. Workers also count those that a failover has lost."""
+    claims = dict.fromkeys(history.all_claims + history.lost_claims)
+    return [each for each in claims if each.task == task]
+
+
 def _failed_steps(claims, sure):
     """Return how many failures of steps the history must add to those of jobs, and may add."""
     least = most = 0
-    for claim in (each for each in claims if each.run):
-        calls = [call for call in claim.run.calls if call.name in claim.run.entered]
+    for claim in (each for each in claims if each.lost_run or each.run):
+        run = claim.lost_run or claim.run
+        calls = [call for call in run.calls if call.name in run.entered]
         most += sum(call.outcome not in {"ok", "snooze"} for call in calls)
         failed = sum(call.has_failed for call in calls)
         if failed and claim in sure and not claim.run.is_disturbed:
@@ -126,7 +139,7 @@ async def check_findings(world):
     for found in await Fleet(world.client.store).findings(max_age=0):
         if found.code == "job.slow" and is_stale:
             continue
-        claims = [each for each in history.all_claims if each.task == found.subject.task]
+        claims = _attempts_of(history, found.subject.task)
         failures = sum(each.action not in {"ack", "release"} for each in claims)
         is_false = found.code == "queue.failing" and failures + _failed_steps(claims, ())[1] < 5
         is_over = found.code in {"job.slow", "job.snoozing", "job.unread", "queue.retrying"}

@@ -44,6 +44,8 @@ class Memory:
 
     polls = False
     """Whether the engine finds ready jobs by polling, which the simulator has to imitate."""
+    can_lose = True
+    """Whether a failover can lose commits. Otherwise it only changes the epoch."""
 
     def __init__(self, _stack):
         self.open_transactions = 0
@@ -73,6 +75,7 @@ class Sqlite:
     """Makes SQLite engines, and runs their calls on a second event loop, in real time."""
 
     polls = True
+    can_lose = False
 
     def __init__(self, stack):
         self.open_transactions = 0

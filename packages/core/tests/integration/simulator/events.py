@@ -46,6 +46,7 @@ class Events(Faults, Searches, Serverless):
     async def apply(self, event):
         """Wait until the event is due, and make it happen."""
         await asyncio.sleep(event.get("after", 0))
+        await self._world.client.engine.database.admit()
         if event.get("prefetched"):
             event = await self._aim_at_prefetched(event)
         work = getattr(self, event["do"])(event)
@@ -207,6 +208,11 @@ class Events(Faults, Searches, Serverless):
             value=value,
         )
         job.signals.append(done._replace(answer=None) if event.get("tx") == "rollback" else done)
+
+    async def write_in_vain(self, client):
+        for job in list(self._history.jobs.values()):
+            for name in (name for run in job.runs[-1:] for name in run.waits if "wait" in name):
+                await client.app.ref(job.id).signal(name, -1)
 
     async def schedule(self, event):
         if (task := self._world.client.tasks.get("report")) is None:

@@ -56,6 +56,14 @@ class Claim:
     """Whether the database certainly accepted the settlement."""
     failures: list[Request] = field(default_factory=list)
     """The settlements that failed without effect. The answer is the error's `not_written`."""
+    is_lost: bool = False
+    """Whether a failover has lost the claim, its outcome, or a checkpoint that its run knew."""
+    lost_run: "Run | None" = None
+    """The run as it then really went on. `run` is a copy that ends before the first lost commit."""
+    lost_settlement: Any = None
+    """The outcome that its worker sent after the loss."""
+    undo: list = field(default_factory=list)
+    """The functions that then take its run's other effects out of the history."""
 
     @property
     def task(self):
@@ -181,6 +189,9 @@ class Line(NamedTuple):
 @dataclass(eq=False)
 class Job:
     """A job that the application enqueued, or that a run has revealed."""
+
+    OBSERVED = ()
+    """The fields in which runs record what is stored. A loss of commits rewinds them."""
 
     id: str
     key: str

@@ -6,6 +6,7 @@ import contextlib
 from alkstore_core import CopyRefused, copy_store
 
 from .engine import database_error
+from .failovers import fail_over
 from .loop import outside
 
 
@@ -123,6 +124,12 @@ class Faults:
         for worker in self._workers(event):
             trap = [event.get("writes", 0), tag, when, lambda w=worker: spring(w)]
             worker.engine.traps.append(trap)
+
+    async def failover(self, event):
+        self._world.in_background(fail_over(self._world, event, self.write_in_vain))
+
+    async def write_in_vain(self, client):
+        """Make requests that a failover is about to lose. The history does not list them."""
 
     async def jump(self, event):
         self._world.jump(event.get("seconds", 5))

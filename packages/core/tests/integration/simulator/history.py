@@ -21,7 +21,7 @@ _ADVICE = re.compile(r"job\.(map|parallel|race|using|wait_for)\b")
 class History:
     """The jobs, operations and faults of one simulation."""
 
-    def __init__(self, loop, scenario):
+    def __init__(self, loop, scenario):  # noqa: PLR0915 - it only lists the fields.
         self.scenario = scenario
         self.now = loop.time
         self.jobs = {}
@@ -42,6 +42,11 @@ class History:
         self.margin = 0.15 + 25 * scenario.get("latency", 0)
         """The time for the round trips of something that happens at once."""
         self.troubles = []
+        self.epochs = []
+        """When each epoch after the first began."""
+        self.losses = []
+        """For each failover that has lost commits, when the standby fell behind and took over."""
+        self.lost_claims = []
         self.jumps = []
         """The time and the seconds of each jump of the wall clock."""
         self.pauses = []
@@ -88,6 +93,10 @@ class History:
         """Record a broken promise."""
         self.violations.append((promise, text))
 
+    def entry(self, job, claim):
+        """Return the entry in which a new run records itself. A lost claim gets an unlisted one."""
+        return job if claim.is_lost else self.jobs.setdefault(job.id, job)
+
     def engine_called(self, worker, method, args, answer):
         """Record the claims that an engine call has made or ended, and its changes to limits."""
         self._note_records(worker, method, args, answer)
@@ -101,7 +110,9 @@ class History:
                 if claim.is_ahead:
                     self.note(f"{worker} prefetches {self.jobs.get(ref, row.queue)}")
         for each in args[0] if method == "settle" else ():
-            if claim := worker.claims.pop(each.claim[:2], None):
+            if (claim := worker.claims.pop(each.claim[:2], None)) and claim.is_lost:
+                claim.lost_settlement = each
+            elif claim:
                 claim.settled, claim.settlement = self.now(), each
                 claim.is_saved = answer == len(args[0])
                 if claim.run is None:
@@ -231,8 +242,19 @@ class History:
             if is_rival or f'"{key}'.encode() in row["payload"]:
                 yield each
 
+    def may_be_lost(self, at):
+        """Return whether a failover has lost the commits of a time."""
+        return any(began <= at <= ended for began, ended in self.losses)
+
+    def died_of_loss(self, job, error):
+        """Return whether an error blames lost commits. `check_failovers` checks the cause."""
+        is_single = any(each.row.max_attempts == 1 for each in self.claims[job.id])
+        return bool(self.losses) and is_single and "has lost commits" in error
+
     def is_sound(self, claim):
         """Return whether no fault happened to a worker while it had a claim."""
+        if claim.is_lost:
+            return False
         last = claim.run.busy_until if claim.run else claim.began
         return self.is_calm(claim.began, min(claim.settled, last + 1) + self.margin, claim.worker)
 
@@ -279,7 +301,10 @@ class History:
         began, ended = run.began, run.busy_until
         # A function that has returned in time has ended the job, whatever its steps do.
         counts_until = run.ended if run.ending == "returned" else ended
-        if counts_until - began >= options.get("timeout", math.inf) - self.margin:
+        if (
+            run.claim.is_lost
+            or counts_until - began >= options.get("timeout", math.inf) - self.margin
+        ):
             return True
         near = [each for each in self.troubles if each.worker in {None, run.worker}]
         if run.claim.is_saved:

@@ -99,15 +99,14 @@ class Probe:
         self.finished = []
         """A list that all branches share. Each step that succeeds adds its name."""
         self._current = current = current_job()
-        job = history.jobs.setdefault(current.id, Job(current.id, key or task, task))
+        claim = worker.claims[current.id]
+        claim = worker.claims.get((claim.row.id, current.attempt), claim)
+        job = history.entry(Job(current.id, key or task, task), claim)
         if "/" in key:
             roots = (each for each in history.jobs.values() if each.key == key.partition("/")[0])
             job.root = next(roots)
         if current.scheduled_at is not None:
             job.scheduled_at = int(current.scheduled_at.timestamp())
-        claim = worker.claims.get(
-            (worker.claims[job.id].row.id, current.attempt), worker.claims[job.id]
-        )
         is_plain = history.scenario["tasks"][task].get("plain", False)
         self._run = Run(
             job, worker, current.attempt, history.now(), history.wall(), claim, is_plain

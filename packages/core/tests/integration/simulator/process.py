@@ -9,6 +9,7 @@ from alkstore_core.worker import App, DeadJob, current_job
 
 from . import probe
 from .engine import FaultyEngine
+from .failovers import if_lost
 from .history import VISIBILITY_S
 from .loop import PROCESS, outside
 
@@ -69,7 +70,8 @@ class Process:
             if dead.id in jobs:
                 if dead.task != jobs[dead.id].task or not dead.error:
                     self.world.history.violate("on_dead", f"{jobs[dead.id]} is reported as {dead}")
-                jobs[dead.id].alerts.add(current_job().id)
+                (alerts := jobs[dead.id].alerts).add(ref := current_job().id)
+                if_lost(lambda: alerts.discard(ref))
                 self.world.history.note(f"{self}: on_dead for {jobs[dead.id]}")
 
         async def follow_up() -> None:

@@ -12,6 +12,7 @@ from alkstore_core import Fail, Snooze, current_job
 
 from .ending import PATIENCE_S
 from .events import Events
+from .failovers import if_lost
 
 TASK = "debounced"
 
@@ -58,13 +59,14 @@ class _Replacing(Events):
         """The last committed call that returned each ref."""
         self.holders = {}
         self.runs = []
-        self.ended = set()
+        self.ended = []
         """The versions that have finished or were cancelled."""
 
     async def function(self, version: int, first: str | None) -> None:
         job = current_job()
         is_first = all(ref != job.id for ref, _, _ in self.runs)
-        self.runs.append((job.id, version, self._world.loop.wall()))
+        self.runs.append(run := (job.id, version, self._world.loop.wall()))
+        if_lost(lambda: self.runs.remove(run))
         self._history.note(f"{job.id} runs version {version}")
         await asyncio.sleep(2 if first == "slow" else 0.002)
         if first == "sleep":
@@ -72,7 +74,8 @@ class _Replacing(Events):
         errors = {"error": OSError(), "snooze": Snooze(2), "fail": Fail("broken")}
         if is_first and first in errors:
             raise errors[first]
-        self.ended.add(version)
+        self.ended.append(version)
+        if_lost(lambda: self.ended.remove(version))
 
     async def replace(self, event):
         client, history, key = self._world.client, self._history, event["job"]
@@ -98,7 +101,7 @@ class _Replacing(Events):
 
     async def cancel(self, event):
         if ref := self.holders.pop(event["job"], None):
-            self.ended.add(self.calls[ref].version)
+            self.ended.append(self.calls[ref].version)
             await self.request(f"cancel {ref}", self._world.client.app.ref(ref).cancel)
 
     async def redrive(self, _event):
@@ -107,7 +110,7 @@ class _Replacing(Events):
             await self.request(f"redrive {ref}", lambda q=queue, r=row: q.redrive(r["id"]))
 
     def missing(self):
-        return {call.version for call in self.calls.values()} - self.ended
+        return {call.version for call in self.calls.values()} - set(self.ended)
 
 
 async def run_replacing(world, _cleans_up):

@@ -11,6 +11,7 @@ from pathlib import Path
 from . import source
 from .check_admission import check_admission
 from .check_claims import check_claims
+from .check_failovers import check_failovers
 from .check_finished import check_finished, check_not_kept_early
 from .check_forks import check_forks
 from .check_jobs import check_jobs
@@ -61,6 +62,7 @@ def simulate(scenario, runner, *, cleans_up=True):
             run = run_conversations if TALK in scenario["tasks"] else run
             run = run_consumers if CONSUMERS in scenario["tasks"] else run
             loop.run_until_complete(run(world, cleans_up))
+            history.violations += check_failovers(history)
         except StuckError as error:
             history.violate("progress", str(error))
         except Exception as error:  # noqa: BLE001 - reported with the scenario that caused it.

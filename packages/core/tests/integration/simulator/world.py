@@ -58,6 +58,7 @@ class World:
     async def stored_rows(self, table):
         """Return the rows of a table."""
         database = self.client.engine.database
+        await database.admit()
         return await database.call(lambda: read_table(database.real, table))
 
     async def stored_jobs(self, table="jobs"):

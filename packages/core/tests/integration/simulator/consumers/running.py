@@ -38,8 +38,9 @@ async def run_consumers(world, _cleans_up):
         job, kind = json.loads(row["payload"]), "dead" if row["queue"] == "dead" else "effect"
         at = job.get("at") or events.inserted[row["id"]]
         events.facts[job["consumer"]].append(Fact(at, kind, job["offset"]))
-    for name in events.consumers:
-        history.violations += check_consumer(name, events.facts[name], events.published)
+    for name, options in events.consumers.items():
+        losses = history.losses if "dead_letter" in options else ()
+        history.violations += check_consumer(name, events.facts[name], events.published, losses)
 
 
 class _ResidentApp(App):
@@ -93,6 +94,8 @@ class _Events(Events):
     def _handler(self, process, name):
         def begin(event, fate):
             self._history.note(f"{process}: {name} is called for {event.offset} ({fate})")
+            if fate == "lost":
+                return -1, 0.3, None  # Another event will get its offset.
             self._note(name, "call", event.offset)
             self._leaders[name] = process
             self._calls[name, event.offset] += 1
@@ -144,6 +147,9 @@ class _Events(Events):
             await getattr(self, event["do"])(event)
         for each in await self._world.client.store.stream(STREAM).consumers():
             self._note(each.consumer, "saved", each.offset)
+
+    async def write_in_vain(self, client):
+        await client.store.stream(STREAM).publish_many(["lost"] * 2)
 
     async def deafen(self, event):
         """Drop a process's notifications until its listener reconnects."""

@@ -201,6 +201,8 @@ def _ending(history, talk):
         yield "successor", f"{talk} is {talk.state}, and has {count} successors"
     if talk.state not in {"succeeded", "cancelled"}:
         yield "ending", f"{talk} is {talk.state}"
+    if talk.state == "succeeded" and all(run.ending != "returned" for run in talk.runs):
+        yield "ending", f"{talk} has succeeded, but no run returned"
     for lane, named in talk.named.items():
         floor = 0 if CLEAN_UP + lane in talk.undone else talk.floors.get(CLEAN_UP + lane, 0)
         allowed = [each for at, each in named.items() if at >= floor]

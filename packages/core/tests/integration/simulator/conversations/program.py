@@ -17,6 +17,7 @@ from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core.worker import Fail, TaskCancelled, TaskFailed, current_job
 from simulator import source
 from simulator.facts import Call, Job, Run
+from simulator.failovers import if_lost
 from simulator.loop import PROCESS
 from simulator.model import walk
 
@@ -64,6 +65,8 @@ class Receive:
 @dataclass(eq=False)
 class Talk(Job):
     """One job of a chain. The value of each run is a dict of what it has published."""
+
+    OBSERVED = ("receives", "floors", "undone", "named", "replied")
 
     number: int = 0
     receives: dict[int, Receive] = field(default_factory=dict)
@@ -119,10 +122,11 @@ def function(world, name):
 
     async def clean_up(key: str, owner: str, lane: str | None, position: int) -> None:
         history = world.history
-        what = f"{lane} of {history.jobs[owner]}" if lane else f"an ancestor of {key}"
+        what = f"{lane} of {history.jobs.get(owner)}" if lane else f"an ancestor of {key}"
         history.note(f"{PROCESS.get()} cleans up {what} at {position}")
         entry = CleanUp(key, owner, lane, position, history.now())
-        world.clean_ups.setdefault(current_job().id, entry)
+        if world.clean_ups.setdefault(ref := current_job().id, entry) is entry:
+            if_lost(lambda: world.clean_ups.pop(ref))
 
     parent.is_strict = True
     if name != TALK:
@@ -143,8 +147,8 @@ class Interpreter:
         world = self._world = self._worker.world
         history = self._history = world.history
         self._task = world.scenario["tasks"][TALK]
-        talk = self._talk = talk_of(history, self._job.id, key, number)
-        claim, times = self._worker.claims[talk.id], (history.now(), history.wall())
+        claim, times = self._worker.claims[self._job.id], (history.now(), history.wall())
+        talk = history.entry(Talk(self._job.id, key, TALK, number=number), claim)
         self._run = claim.run = Run(
             talk, self._worker, self._job.attempt, *times, claim, self._task.get("plain"), value={}
         )
@@ -158,6 +162,11 @@ class Interpreter:
             node["name"]: "".join(f"{fork['name']}/{n}/" for fork, n in path if n != "body")
             for node, path in walk(self._task.get("body", []))
         }
+
+    @property
+    def _talk(self):
+        """The job's entry, which a failover can replace during any `await`."""
+        return self._run.job
 
     def run_sync(self):
         with contextlib.suppress(StopIteration):
@@ -180,10 +189,10 @@ class Interpreter:
             run.ending = "suspended"
             raise
         except (TaskFailed, TimeoutError):
-            talk.undone |= self._unwound
+            self._talk.undone |= self._unwound
             for _, lane, entry in () if talk.redrives else self._timeouts:
                 entry.ended = None  # A redrive repeats the wait, although its error was caught.
-                talk.undone |= {lane, CLEAN_UP + lane}
+                self._talk.undone |= {lane, CLEAN_UP + lane}
             raise
         finally:
             run.ended = self._history.now()
@@ -224,7 +233,7 @@ class Interpreter:
         if isinstance(message, tuple):
             request_id, message = message
             self._job.publish(request_id, -message)
-            talk.replied.add(message)
+            self._talk.replied.add(message)
         if entry.ended is None:
             self._note(f"receives {message} on {topic} at {at}")
             entry.ended, entry.message = history.now(), message
@@ -243,7 +252,7 @@ class Interpreter:
         @contextlib.contextmanager
         def effect():
             self._note(f"runs step {at}")
-            talk.must_show(values)
+            self._talk.must_show(values)
             self._world.reach("step", run)
             seconds = node.get("takes", 0)
             if applies and node.get("overruns") and at not in talk.overrun:

@@ -221,6 +221,11 @@ class _Events(RepeatingEvents):
                 message = Message(talk, topic, value, answer, times[-1], done.ended, is_chained)
                 self.sent.append(message)
 
+    async def write_in_vain(self, client):
+        for talk in list(self._history.jobs.values()):
+            for topic in sorted({e.node["target"] for e in talk.receives.values() if not e.ended}):
+                await client.app.ref(talk.id).send(topic, next(self._values))
+
     async def signal(self, event):
         if talk := self._job(event):
             await self.send_signal(talk, f"s{next(self._values)}", event)

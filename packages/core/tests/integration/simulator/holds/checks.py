@@ -176,7 +176,8 @@ def check_endings(history, told):
         runs = (run for run in job.runs if run.claim.action == "ack")
         results = [mark.value for run in runs for mark in run.marks[-1:]]
         if job.state == "dead" and job.task == "flow":
-            if not (history.was_touched(job) and any(text in job.error for text in _LOST_CLAIM)):
+            is_lost = history.was_touched(job) and any(text in job.error for text in _LOST_CLAIM)
+            if not (is_lost or history.died_of_loss(job, job.error)):
                 yield "death", f"{job} died of {job.error!r}"
             continue
         if job.alerts:

@@ -1,12 +1,14 @@
 """Apply a scenario's deploys and faults, then end every hold as an operator would."""
 
 import asyncio
+import functools
 from collections import defaultdict
 
 from alkstore_core.worker import TaskFailed, current_job
 from simulator import source
 from simulator.ending import PATIENCE_S, read_outcomes
 from simulator.events import Events
+from simulator.failovers import if_lost
 from simulator.loop import PROCESS
 
 from .checks import (
@@ -62,6 +64,7 @@ class _Events(Events):
                 self.told[key].append(await current_job().call("flow", call))
             except TaskFailed as error:
                 self.told[key].append(repr(error))
+            if_lost(functools.partial(self.told[key].remove, self.told[key][-1]))
 
         async def child(work: work_class(release.get("fields", ""))) -> str:
             if work.text == "stray":

@@ -81,9 +81,9 @@ class Tracer:
         worker, current = PROCESS.get(), current_job()
         self.app, self.child, self.work = worker.app, worker.tasks["child"], work_class(fields)
         self.history = history = worker.world.history
-        job = history.jobs.setdefault(current.id, Job(current.id, key, "flow"))
-        claim, is_plain = worker.claims[job.id], history.scenario.get("plain", False)
+        claim, is_plain = worker.claims[current.id], history.scenario.get("plain", False)
         claim = worker.claims.get((claim.row.id, current.attempt), claim)
+        job = history.entry(Job(current.id, key, "flow"), claim)
         now, wall = history.now(), history.wall()
         self.run = TracedRun(job, worker, current.attempt, now, wall, claim, is_plain)
         self.run.release = worker.world.releases[worker.version - 1]
