@@ -38,7 +38,7 @@ class JobHandle:
     """
 
     __slots__ = (
-        *("_claim", "_extended", "_job", "_keeping", "_runtime", "_save_ack"),
+        *("_claim", "_extended", "_job", "_keeping", "_runtime", "_save_checked"),
         *("_settled", "_settled_as"),
     )
 
@@ -53,7 +53,7 @@ class JobHandle:
         # Set while a task that keeps finished jobs runs. It returns what `ack` keeps.
         self._keeping: Callable[[], FinishedJob | PlainFinish | None] | None = None
         # Set if a task relies on earlier commits. It returns `None` if the database has lost one.
-        self._save_ack: Callable[[Settlement], Awaitable[int | None]] | None = None
+        self._save_checked: Callable[[Settlement], Awaitable[int | None]] | None = None
 
     @property
     def job(self) -> Job:
@@ -82,10 +82,10 @@ class JobHandle:
             return False
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("ack")
-        if self._save_ack is not None:
+        if self._save_checked is not None:
             kept = self._keeping() if self._keeping else None
             ack = Settlement(self._job.queue, self._claim, "ack", finished=kept)
-            if (acked := await self._save_ack(ack)) is None:
+            if (acked := await self._save_checked(ack)) is None:
                 return False
         elif self._keeping is None:
             acked = await self._runtime.session().ack(self._job.queue, (self._claim,))
@@ -121,14 +121,11 @@ class JobHandle:
             return False
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("retry")
-        session = self._runtime.session()
-        if job.attempts < job.max_attempts:
-            wake = (Topic("queue", job.queue),)
-            moved = await session.requeue(job.queue, self._claim, wait, error, wake=wake)
-        else:
-            reason = EXHAUSTED if error is None else error
-            moved = await session.bury(job.queue, self._claim, reason)
-        self._settled_as = "retried" if job.attempts < job.max_attempts else "dead"
+        if job.attempts >= job.max_attempts:
+            return await self._dead_letter(EXHAUSTED if error is None else error)
+        session, wake = self._runtime.session(), (Topic("queue", job.queue),)
+        moved = await session.requeue(job.queue, self._claim, wait, error, wake=wake)
+        self._settled_as = "retried"
         self._settled = True
         return moved
 
@@ -145,7 +142,16 @@ class JobHandle:
             return False
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("fail")
-        moved = await self._runtime.session().bury(self._job.queue, self._claim, error)
+        return await self._dead_letter(error)
+
+    async def _dead_letter(self, error: str) -> bool:
+        if self._save_checked is None:
+            moved = await self._runtime.session().bury(self._job.queue, self._claim, error)
+        else:
+            death = Settlement(self._job.queue, self._claim, "dead", error=error)
+            if (count := await self._save_checked(death)) is None:
+                return False
+            moved = count > 0
         self._settled_as = "dead"
         self._settled = True
         return moved

@@ -10,11 +10,13 @@ from django.db import transaction
 from join_clients import KINDS, connect, done
 from server import sqlalchemy_url
 from sqlalchemy import create_engine, text
+from task_rig import running
+from waiting import until
 
-from alkstore_core import current_job
+from alkstore_core import DeadJob, current_job
 from alkstore_core._state import keys
 from alkstore_core._store.records import Records, record
-from alkstore_core.worker import Fail
+from alkstore_core.worker import Fail, TaskFailed
 
 pytestmark = [pytest.mark.slow, pytest.mark.drivers]
 
@@ -93,6 +95,7 @@ async def test_rolled_back_once_is_no_loss(bank, kind):
     async def roll_back(client):
         async with undone(client.transaction()):
             await book(client, "whole")
+            await client.execute("SELECT 1 AS transaction, 'commit'")
         for _ in range(2):
             async with client.transaction(), undone(savepoint(client)):
                 await book(client, "outer")
@@ -122,14 +125,19 @@ async def test_once_on_a_broken_connection_is_no_loss(bank, kind):
     assert await across_failover(bank, kind, break_off) == (1, ["credit"])
 
 
-@pytest.mark.parametrize("kind", ["connection-psycopg", "raw-asyncpg"])
-async def test_commit_in_plain_sql_is_not_taken_for_a_rollback(bank, kind):
+@pytest.mark.parametrize(
+    ("kind", "then"),
+    [("raw-asyncpg", None), *(("connection-psycopg", then) for then in (None, "read", "once"))],
+)
+async def test_commit_in_plain_sql_is_not_taken_for_a_rollback(bank, kind, then):
     """The rollback that follows an application's own COMMIT undoes nothing."""
 
     async def debit(client):
         async with undone(client.transaction()):
             await book(client, "debit")
-            await client.execute("commit")
+            await client.execute("/* early */ commit")
+            if then:
+                await (client.execute("SELECT 1") if then == "read" else book(client, "fee"))
 
     assert await across_failover(bank, kind, debit) == (2, ["debit", "credit"])
 
@@ -290,3 +298,54 @@ async def test_two_servers_do_not_vouch_for_each_other(bank, monkeypatch):
     monkeypatch.setattr("alkstore_core.tasks._running.once.transaction_with_epoch", on_old_primary)
     result = await across_failover(bank, "raw-asyncpg", lambda _: bank.book("debit"))
     assert result == (2, ["debit", "credit"])
+
+
+@pytest.mark.parametrize("dependent", ["parent", "on_dead"])
+async def test_unwatched_once_is_checked_before_a_refund(bank, dependent):
+    """A death that other jobs act on is not taken as a sign of a rollback."""
+
+    @bank.task()
+    async def refund(_dead: DeadJob):
+        await bank.book("refund")
+
+    @bank.task(**{"on_dead": refund} if dependent == "on_dead" else {})
+    async def debit():
+        bank.lag()
+        async with connect("raw-psycopg", bank.url) as client, client.transaction():
+            await book(client, "debit")
+        await bank.fail_over_async()
+        raise Fail("rejected")
+
+    @bank.task()
+    async def parent():
+        with pytest.raises(TaskFailed):
+            await current_job().call("debit", debit.bind())
+        await bank.book("refund")
+
+    await (parent if dependent == "parent" else debit).enqueue()
+    async with running(bank.app):
+        await until(lambda: "refund" in bank.ledger())
+    assert bank.ledger() == ["debit", "refund"]
+
+
+async def test_repeat_that_is_rolled_back_does_not_replace_a_lost_once(bank):
+    """The job still relies on its first commit."""
+
+    async def debit_twice(client):
+        await bank.book("debit")
+        await bank.fail_over_async()
+        async with undone(client.transaction()):
+            await book(client, "debit")
+
+    assert await across_failover(bank, "raw-asyncpg", debit_twice) == (2, ["debit", "credit"])
+
+
+async def test_rolled_back_two_phase_transaction_is_no_loss(bank):
+    """SQLAlchemy reports it with an event of its own."""
+    bank.loses = False
+
+    async def roll_back(client):
+        with contextlib.closing(client.subject.begin_twophase()):
+            await book(client, "debit")
+
+    assert await across_failover(bank, "connection-psycopg", roll_back) == (1, ["credit"])

@@ -107,15 +107,16 @@ async def test_catching_the_stop_commits_nothing(bank):
     assert bank.ledger() == ["debit", "credit", "fee"]
 
 
-async def test_acknowledgement_by_a_middleware_is_checked(bank, loses):
-    """`JobHandle.ack` returns false after a loss, and the job starts over."""
+@pytest.mark.parametrize("method", ["ack", "fail"])
+async def test_outcome_that_a_middleware_saves_is_checked(bank, loses, method):
+    """The method of `JobHandle` returns false after a loss, and the job starts over."""
     answers = []
 
-    async def acknowledge(handle, call_next):
+    async def settle(handle, call_next):
         await call_next()
-        answers.append(await handle.ack())
+        answers.append(await getattr(handle, method)())
 
-    @bank.app.task(middlewares=[acknowledge])
+    @bank.app.task(middlewares=[settle])
     async def debit():
         await debit_and_fail_over(bank)
 

@@ -7,12 +7,13 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
 from alkstore_core._store.basis import Basis, read_versions
 from alkstore_core._store.records import Records
 from alkstore_core.headers import is_ref
 from alkstore_core.support.stored_names import UNIQUE_HEADER
 from alkstore_core.tasks._definition.naming import enqueued_as
-from alkstore_core.worker._loop.jobs.fenced_outcomes import save_own_ack
+from alkstore_core.worker._loop.jobs.fenced_outcomes import save_from_handle
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Session
@@ -26,6 +27,7 @@ _creating: Final = threading.Lock()
 def begin_basis(run: Run, epoch: str, task: str, store: Store) -> None:
     """Set `run.basis`, unless it is set."""
     basis = Basis(run.job, epoch)
+    basis.has_dependents = run.route.executor.has_alerts or bool(layout.parent_of(run.job))
     if run.lock:
         basis.add(*run.lock)
     if is_ref(digest := (run.job.headers or {}).get(UNIQUE_HEADER, "")):
@@ -34,7 +36,7 @@ def begin_basis(run: Run, epoch: str, task: str, store: Store) -> None:
     with _creating:
         run.basis = basis = run.basis or basis
     if run.route.executor.has_middlewares:
-        run.handle._save_ack = partial(save_own_ack, Records(store), basis)  # noqa: SLF001
+        run.handle._save_checked = partial(save_from_handle, Records(store), basis)  # noqa: SLF001
 
 
 async def _has_freed(key: str, ref: str, session: Session) -> bool:
