@@ -97,8 +97,10 @@ def _save_success(attempt: JobContext, save: Callable[..., Any], value: Any) -> 
     """Save the result that makes later attempts skip the task, unless commits have been lost."""
     done = {"status": "SUCCESSFUL", "finished_at": time.time(), "return_value": value}
     basis = attempt.basis()
+    # A plain task's success counts even after its claim has expired, so that it does not run again.
+    fence = basis if basis is not None and basis.has_records else None
     with stopping_after_loss(attempt):
-        result = _insist(functools.partial(save, basis=basis), lambda _: done)
+        result = _insist(functools.partial(save, basis=fence), lambda _: done)
     if basis is not None:
         # If this write were lost and the job acknowledged, its result would show a failure.
         basis.conditions.append(functools.partial(has_kept_success, attempt.ref))

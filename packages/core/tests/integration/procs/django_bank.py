@@ -29,7 +29,7 @@ if django.VERSION >= (6,):
 else:
     from django_tasks import task
 
-LAG, FAIL_OVER = sys.argv[2:]
+LAG, FAIL_OVER, *ENTRIES = sys.argv[2:]
 
 
 def reach(point):
@@ -40,7 +40,7 @@ def reach(point):
 
 @task
 def transfer():
-    for entry in ("debit", "credit"):
+    for entry in ENTRIES:
         reach(entry)
         with atomic(), connection.cursor() as cursor:
             if current_job().once_sync(connection, entry):
