@@ -9,11 +9,11 @@ from alkstore_core._attempts.exceptions import Fail, Snooze
 if TYPE_CHECKING:
     from alkstore_core.values import Job
 
+# Findings show only the start of an error, so the risk comes early.
 _NOT_REPEATED: Final = (
-    "the database has lost commits that this attempt relies on, as in a failover, and "
-    "max_attempts=1 forbids running the job again; a redrive runs it from the start: it skips "
-    "the once blocks and checkpoints that the database still has, and repeats everything else, "
-    "including effects outside the database"
+    "the database has lost commits of this job, and max_attempts=1 forbids another run; a redrive "
+    "runs it from the start and may repeat effects outside the database, because it skips only "
+    "the once blocks and checkpoints that the database still has"
 )
 
 

@@ -137,6 +137,7 @@ async def test_attempt_without_its_claim_writes_nothing(bank, change):
     async with running(bank.app):
         await until(lambda: bank.logged("settling.late"))
     assert "ClaimLost: after a restart or failover" in bank.logged("job.failed")[0]
+    assert "a failover has lost the claims" in bank.logged("settling.late")[0]
     assert not bank.ledger()
 
 
