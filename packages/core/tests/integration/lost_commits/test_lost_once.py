@@ -246,9 +246,29 @@ async def test_old_snapshot_is_no_loss(bank, loses, level):
 
 async def test_transaction_checks_for_itself_without_a_second_connection(bank, loses, monkeypatch):
     """The check does not depend on a free connection in the store's pool."""
-    monkeypatch.setattr("alkstore_core.tasks._running.once.OUTSIDE_TIMEOUT_S", 0)
-    result = await across_failover(bank, "raw-asyncpg", lambda _: bank.book("debit"))
-    assert result == (1 + loses, ["debit", "credit"])
+    monkeypatch.setattr("alkstore_core.tasks._running.once.OUTSIDE_TIMEOUT_S", 0.05)
+    engine, has_checked = bank.store._runtime.engine, asyncio.Event()
+    begin = engine.begin
+
+    async def begin_later():
+        await has_checked.wait()
+        return await begin()
+
+    @bank.task()
+    async def transfer():
+        bank.runs += 1
+        bank.lag()
+        await bank.book("debit")
+        await bank.fail_over_async()
+        monkeypatch.setattr(engine, "begin", begin_later)
+        try:
+            async with connect("raw-asyncpg", bank.url) as client, client.transaction():
+                await book(client, "credit")
+        finally:
+            has_checked.set()
+
+    await bank.finish(await transfer.enqueue())
+    assert (bank.runs, bank.ledger()) == (1 + loses, ["debit", "credit"])
 
 
 async def test_marker_of_an_overlapping_delivery_is_relied_on(bank):
