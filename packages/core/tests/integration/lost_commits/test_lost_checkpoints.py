@@ -9,6 +9,7 @@ import pytest
 from waiting import until
 
 from alkstore_core import current_job
+from alkstore_core.support.stored_names import ON_CANCEL_PART, PUBLISHED_PART
 from alkstore_core.worker import Fail, TaskFailed
 from alkstore_core.worker._tasks.workflows.engine import children
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
@@ -180,3 +181,27 @@ async def test_redriven_parent_relies_on_the_restart_of_its_child(bank, loses, m
     bank.runs = 1
     await bank.store.queue("parent").redrive(1)
     await assert_starts_over(bank, ref, loses)
+
+
+@pytest.mark.parametrize("lost", [ON_CANCEL_PART, PUBLISHED_PART, ".tries"])
+async def test_run_relies_on_what_an_earlier_run_has_saved(bank, loses, lost):
+    """The claim that the database has may be that run's, if both are of the same second."""
+
+    @bank.task()
+    def refund():
+        pass
+
+    def debit() -> None:
+        bank.runs += 1
+        if bank.runs == 1:
+            raise ConnectionError
+        bank.fail_over(f"DELETE FROM alkstore.__alkstore_records WHERE key ~ '^step/.*{lost}'")
+
+    @bank.app.workflow(keep_result=60, backoff=0)
+    def order():
+        job = current_job()
+        job.on_cancel(refund.bind())
+        job.publish("state", "open")
+        job.step_sync("debit", debit)
+
+    await assert_starts_over(bank, await order.enqueue(), loses)
