@@ -2,7 +2,12 @@
 
 import asyncio
 import contextlib
+import ctypes
+import socket
+import struct
 from urllib.parse import urlsplit
+
+SO_ATTACH_FILTER = 26
 
 
 class Proxy:
@@ -114,3 +119,14 @@ class Deaf(Proxy):
             writer.write(data)
             await writer.drain()
         raise ConnectionResetError
+
+
+class Link(Proxy):
+    """Can drop packets on Linux. After `stall`, the kernel would still answer keepalives."""
+
+    def drop_packets(self) -> None:
+        """Ignore all that arrives on the open connections. New connections still work."""
+        accept_nothing = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
+        program = struct.pack("HP", 1, ctypes.addressof(accept_nothing))
+        for writer in self._writers:
+            writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, program)

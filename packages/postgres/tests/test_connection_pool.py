@@ -94,7 +94,7 @@ async def test_light_load_shares_one_connection(postgres_url, proxy_to, monkeypa
 
 
 async def test_steady_load_reuses_its_connections(postgres_url, proxy_to, monkeypatch):
-    """With `pool_size=3` in the URL, repeated bursts of calls open three connections in total."""
+    """With `pool_size=3` in the URL, repeated bursts of calls open at most one further."""
     monkeypatch.setattr(own_pool, "IDLE_SECONDS", 600)
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(f"{proxy.url}?pool_size=3") as store:
@@ -102,7 +102,7 @@ async def test_steady_load_reuses_its_connections(postgres_url, proxy_to, monkey
             pass
         for _ in range(3):
             await burst(store)
-    assert 3 == proxy.connections
+    assert proxy.connections in {3, 4}
 
 
 @pytest.mark.parametrize("size", ["0", "-1", "2.5", "many"])
@@ -210,3 +210,33 @@ async def test_calls_succeed_when_the_pooler_is_full(postgres_url, settings):
     with PgBouncer(postgres_url, settings) as pooler:
         async with PostgresStore(f"{pooler.url}?pgbouncer=true") as store:
             await burst(store)
+
+
+async def test_calls_go_on_while_transactions_hold_the_pool(postgres_url, proxy_to):
+    """They share one further connection, and overtake a transaction, which still times out."""
+    proxy, opts = await proxy_to(postgres_url), PostgresOpts(pool_size=2, pool_timeout=2)
+    async with PostgresStore(proxy.url, opts=opts) as store, store.begin_tx(), store.begin_tx():
+        third, queue = asyncio.ensure_future(store.begin_tx()), store.queue("q")
+        await until(lambda: store._runtime.engine._connections._pool._requests)
+        await asyncio.gather(queue.enqueue(1), *(queue.stats() for _ in range(9)))
+        assert not third.done()
+        assert await (await queue.claim_one("w")).heartbeat(60)
+        with pytest.raises(DatabaseError, match=r"^timed out waiting .* raise pool_size"):
+            await third
+        assert 3 == proxy.connections
+
+
+async def test_heartbeats_go_on_while_a_blocked_call_has_the_last_connection(postgres_url, sql):
+    """Other calls leave the further connection to them, and say that they get no answer."""
+    opts = PostgresOpts(pool_size=2, pool_timeout=0.3)
+    async with PostgresStore(postgres_url, opts=opts) as store:
+        await (queue := store.queue("q")).enqueue(1)
+        job = await queue.claim_one("w")
+        async with store.begin_tx() as tx:
+            await tx.connection.exec_driver_sql("LOCK alkstore.__alkstore_events")
+            blocked = asyncio.create_task(store.stream("orders").publish(1))
+            await until(lambda: sql.fetchval(SESSIONS + " AND wait_event_type = 'Lock'"))
+            assert await job.heartbeat(60)
+            with pytest.raises(DatabaseError, match=r"does not answer: .* waiting for locks"):
+                await queue.stats()
+        await blocked

@@ -82,16 +82,17 @@ def test_asyncpg_gets_only_parameters_that_it_understands(query, expected):
 @pytest.mark.parametrize(
     ("query", "expected"),
     [
-        ("", []),
-        ("keepalives=1", [(*KEEPALIVE, 1)]),
-        ("keepalives=0", [(*KEEPALIVE, 0)]),
-        ("keepalives_count=0", [(*KEEPALIVE, 1)]),
-        ("keepalives_count=1.5", [(*KEEPALIVE, 1), (socket.IPPROTO_TCP, socket.TCP_KEEPCNT, 2)]),
+        ("", (1, 3)),
+        ("keepalives=1", (1, 3)),
+        ("keepalives=0", (0, 3)),
+        ("keepalives_count=0", (1, None)),
+        ("keepalives_count=1.5", (1, 2)),
     ],
 )
 def test_keepalive_parameters_become_socket_options(query, expected):
-    """Any keepalive parameter turns keepalives on, except `keepalives=0`."""
-    assert expected == translated(query).socket_options
+    """Keepalives are on, except with `keepalives=0`. A value of 0 means the system's default."""
+    options = {(level, name): value for level, name, value in translated(query).socket_options}
+    assert expected == (options[KEEPALIVE], options.get((socket.IPPROTO_TCP, socket.TCP_KEEPCNT)))
 
 
 @pytest.mark.parametrize(

@@ -30,7 +30,7 @@ async def test_private_names_exist(postgres_url):
         assert "options" not in (raw._params.server_settings or {})  # for_asyncpg.py
         assert asyncio.get_running_loop() is raw._loop  # for_asyncpg.py
         assert callable(raw._introspect_types)  # hosts.py
-        assert raw._transport.get_extra_info("socket") is not None  # hosts.py
+        assert raw._transport.get_extra_info("socket") is not None  # keepalives.py
         assert "off" == raw.get_settings().in_hot_standby  # hosts.py
         assert "off" == raw.get_settings().default_transaction_read_only  # hosts.py
     assert callable(connect_utils._dot_postgresql_path)  # default_certificates.py
