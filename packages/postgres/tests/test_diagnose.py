@@ -70,3 +70,17 @@ def _at_once(statement):
     bare = statement._generate()
     bare._where_criteria = statement._where_criteria[:-1]
     return bare
+
+
+@pytest.mark.parametrize("sequence", ["events_offset", "jobs_id"])
+async def test_diagnose_gives_the_statement_that_ends_a_sequences_cache(store, sql, sequence):
+    """It also takes effect in a session that has already cached values."""
+    name = f"alkstore.__alkstore_{sequence}_seq"
+    draw = store.queue("q").enqueue if sequence == "jobs_id" else store.stream("s").publish
+    await sql.execute(f"ALTER SEQUENCE {name} CACHE 20")
+    await draw(1)
+    (finding,) = await store.diagnose()
+    assert ("postgres.sequence.cached", "warning") == (finding.code, finding.severity)
+    await sql.execute(finding.message.rpartition(": ")[2])
+    assert await sql.fetchval(f"SELECT nextval('{name}')") < await draw(2)
+    assert [] == await store.diagnose()

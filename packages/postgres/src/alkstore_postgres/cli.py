@@ -18,6 +18,7 @@ from alkstore_postgres._connection.hosts import check_server
 from alkstore_postgres._connection.pool import own_engine
 from alkstore_postgres._connection.urls import apply_url_options, describe, places
 from alkstore_postgres._indexes import build_indexes, has_all_indexes
+from alkstore_postgres._other_servers import naming_other_servers
 from alkstore_postgres._schema import LOCK_TIMEOUT, ensure_schema, is_known, revision_of
 from alkstore_postgres.migrations import VERSION_TABLE, as_sql, head, scripts
 from alkstore_postgres.opts import PostgresOpts
@@ -109,16 +110,17 @@ async def _online(command: str, url: str, opts: PostgresOpts) -> int:
     # Allow one timeout to connect to each server, and one more for the query.
     time_limit = opts.connect_timeout * (max(len(places(url)), 1) + 1)
     try:
-        before = await revision_of(engine, opts.schema, time_limit)
-        if command == "current":
-            _tell(before or f"schema {opts.schema!r} does not exist")
-        elif command == "check":
-            return await _check(engine, opts.schema, before, time_limit)
-        else:
-            await check_server(engine, describe(url), time_limit)
-            after = await _upgrade(engine, opts.schema, time_limit)
-            done = "is at" if before == after else f"went from {before or 'nothing'} to"
-            _tell(f"schema {opts.schema!r} {done} revision {after}")
+        async with naming_other_servers(url):
+            before = await revision_of(engine, opts.schema, time_limit)
+            if command == "current":
+                _tell(before or f"schema {opts.schema!r} does not exist")
+            elif command == "check":
+                return await _check(engine, opts.schema, before, time_limit)
+            else:
+                await check_server(engine, describe(url), time_limit)
+                after = await _upgrade(engine, opts.schema, time_limit)
+                done = "is at" if before == after else f"went from {before or 'nothing'} to"
+                _tell(f"schema {opts.schema!r} {done} revision {after}")
     finally:
         await engine.dispose()
     return OK

@@ -17,3 +17,8 @@ WHERE alkstore.__alkstore_consumers."offset" < 4611686018427387904 ORDER BY alks
 
 -- MAY_READ
 SELECT has_sequence_privilege($1::VARCHAR, 'SELECT') AS has_sequence_privilege_1;
+
+-- CACHE_SIZE
+SELECT pg_catalog.pg_sequence.seqcache
+FROM pg_catalog.pg_sequence
+WHERE pg_catalog.pg_sequence.seqrelid = to_regclass($1::VARCHAR) AND pg_catalog.pg_sequence.seqcache > 1;
