@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import socket
 import sys
 import types
 
@@ -181,3 +182,15 @@ def test_shards_given_as_store_objects_work_like_urls(shop, tmp_path):
     cli("enqueue q 1 --app shop:other --shard eu")
     assert ready(shop.app) == [0, 1, 0]
     assert "there is no file" in cli("status --app shop:other --shard us", 3)
+
+
+def test_doctor_names_an_unreachable_shard(shop, urls):
+    """It is a warning, since the main store works. With `--shard`, the others are not opened."""
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        down = f"postgresql://shop@127.0.0.1:{closed.getsockname()[1]}/us"
+        shop.app = App(urls[None], shards={"eu": urls["eu"], "us": down, "t": "mem://"})
+        (found,) = [each for each in cli("doctor --json")["findings"] if "shard" in each["code"]]
+        assert found["message"].startswith("shard 'us' is unreachable")
+        cli("doctor --strict", 1)
+        assert "unreachable" not in cli("doctor --shard main")

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from alkstore_core import DatabaseError, __version__
+from alkstore_core import AlkstoreError, DatabaseError, __version__
 from alkstore_core.cli._commands.doctor_checks import Bounds, Result, examine
 from alkstore_core.cli._errors import DATABASE, OK, REFUSED, NoDatabase
 from alkstore_core.cli._open_store import opened, run
@@ -15,11 +16,13 @@ from alkstore_core.cli._params import OFFSET, Seconds, json_option, url_option
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._render.findings import FindingLines
 from alkstore_core.cli._render.output import emit, show
-from alkstore_core.cli._target import mention_shards
+from alkstore_core.cli._target import mention_shards, target, url_of
 from alkstore_core.fleet._attention import MAX_AGE_S, MAX_LAG
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+
+    from alkstore_core.worker import App
 
 
 @click.command()
@@ -81,7 +84,21 @@ async def _examine(url: str | None, bounds: Bounds) -> Sequence[Result]:
         if results:
             raise
         results.append(Result("open", "error", str(error)))
+    if (app := target().app) is not None and target().shard is None:
+        results += filter(None, await asyncio.gather(*(_try_shard(app, s) for s in app.shards)))
     return results
+
+
+async def _try_shard(app: App, name: str) -> Result | None:
+    """Report it if a shard that is not being checked cannot even be opened."""
+    try:
+        async with opened(url_of(app, name)):
+            return None
+    except (AlkstoreError, NoDatabase) as error:
+        message = f"shard {name!r} is unreachable or cannot be opened: {error}"
+        return Result("shard.unreachable", "warning", message)
+    except click.UsageError:
+        return None  # No command can open it, as when it is in memory.
 
 
 def _fields(result: Result) -> dict[str, Any]:
