@@ -21,7 +21,7 @@ def find(name, pattern):
 
 def test_the_deployment_examples_agree():
     """The production guide has example systemd, Docker, Compose and Kubernetes files for one
-    worker. They agree on the worker's command and health port. Their shutdown timeouts are all 20
+    worker. They agree on the worker's command and health port. Their shutdown timeouts are all 30
     seconds longer than the worker's `grace` period for finishing its jobs.
     """
     command = " ".join(json.loads(find("Dockerfile", r"^CMD (.+)")))
@@ -31,7 +31,7 @@ def test_the_deployment_examples_agree():
         find("shop-worker.service", r"TimeoutStopSec=(\d+)"),
         find("compose.yaml", r"stop_grace_period: (\d+)s"),
         find("deployment.yaml", r"terminationGracePeriodSeconds: (\d+)"),
-    } == {str(int(find("jobs.py", r"grace=(\d+)")) + 20)}
+    } == {str(int(find("jobs.py", r"grace=(\d+)")) + 30)}
 
 
 def test_included_files_are_linked():

@@ -4,4 +4,4 @@ services:
     environment:
       ALKSTORE_URL: ${ALKSTORE_URL:?}
     restart: unless-stopped
-    stop_grace_period: 50s
+    stop_grace_period: 60s

@@ -10,7 +10,7 @@ spec:
     metadata:
       labels: {app: shop-worker}
     spec:
-      terminationGracePeriodSeconds: 50
+      terminationGracePeriodSeconds: 60
       containers:
         - name: worker
           image: registry.example.org/shop:1.0
