@@ -3,6 +3,7 @@ replaces the clocks.
 """
 
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -12,7 +13,7 @@ import pytest
 pytestmark = pytest.mark.slow
 
 
-def simulate(*arguments, module="simulator", **environment):
+def simulate(*arguments, module="simulator", status=0, **environment):
     """Run the simulator, and return what it printed."""
     done = subprocess.run(
         [sys.executable, "-m", module, *map(str, arguments)],
@@ -22,7 +23,7 @@ def simulate(*arguments, module="simulator", **environment):
         text=True,
         check=False,
     )
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.returncode == status, done.stdout + done.stderr
     return done.stdout
 
 
@@ -88,6 +89,94 @@ def test_planted_bugs_are_caught():
     fails with the bug and not without it.
     """
     assert simulate(module="simulator.conversations.planted").count("catches the bug") == 25
+
+
+KINDS = {
+    "": 3,
+    "--always logs": 2,
+    "--bursts": 2,
+    "--replacing": 4,
+    "--branches": 10,
+    "--holds": 3,
+    "--conversations": 3,
+    "--consumers": 3,
+}
+"""The options for each kind of scenario, and how many seeds take about two seconds."""
+
+
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize("scale", [1, pytest.param(10, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("kind", KINDS)
+def test_guarantees_hold_when_a_failover_loses_commits(kind, scale):
+    """In each kind of scenario, the database loses its last commits while the workers live on. The
+    documented guarantees hold for the history that survives.
+    """
+    seeds = ("--seed", 10 * scale, "--count", KINDS[kind] * scale)
+    log = simulate("--failovers", *kind.split(), *seeds, "--no-shrink", "--verbose")
+    assert "the standby falls behind" in log
+
+
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize(
+    ("kind", "scale"),
+    [("--branches", 1), *(pytest.param(kind, 4, marks=pytest.mark.repeat) for kind in KINDS)],
+)
+def test_failover_without_a_loss_repeats_nothing(kind, scale):
+    """The database begins new epochs, but keeps every commit. No job starts over because of it."""
+    seeds = ("--seed", 10 * scale, "--count", KINDS[kind] * scale)
+    simulate("--restarts", *kind.split(), *seeds, "--no-shrink")
+
+
+@pytest.mark.timeout(600)
+def test_planted_failover_bugs_are_caught():
+    """Bugs are planted that skip the check for lost commits, repeat a job after a harmless restart,
+    give a job the wrong outcome after a loss, or advance a group by lost commits. For each, a seed
+    fails with the bug and not without it.
+    """
+    assert simulate(module="simulator.planted_failovers").count("catches the bug") == 10
+
+
+def test_transfer_loses_its_debit_only_without_the_check(tmp_path):
+    """A failover loses a job's first `once` before the job reaches its second. The job starts over.
+    With `Basis.verify` removed, it commits only the second, and the simulator reports that.
+    """
+    work = {"do": "work", "name": "work2", "takes": 3}
+    body = [{"do": "once", "name": "once1"}, work, {"do": "once", "name": "once3"}]
+    events = [
+        {"do": "failover", "writes": 1, "loses": 1},
+        {"do": "enqueue", "job": "j0", "task": "t0"},
+    ]
+    scenario = {"seed": 1, "brief": True, "tasks": {"t0": {"body": body}}, "events": events}
+    (path := tmp_path / "scenario.py").write_text(repr(scenario))
+    assert "logs job.commits_lost" in simulate("--replay", path, "--no-shrink", "--verbose")
+    log = simulate("--replay", path, "--no-shrink", "--unverified", status=1)
+    assert "once3 of job j0 of t0 committed after a lost commit" in log
+
+
+def test_heartbeat_renews_the_claim_that_replaces_a_lost_one(tmp_path):
+    """A failover loses both claims of a job whose second attempt is running, and the same worker
+    claims it again. The worker renews the new claim, although its attempt is the lower one.
+    """
+    tasks = {"t0": {"body": [{"do": "work", "name": "work1", "takes": 20, "fails": "once"}]}}
+    enqueue = {"do": "enqueue", "job": "j0", "task": "t0", "options": {"delay": 1}}
+    events = [enqueue, {"do": "failover", "loses": 1, "lag": 25}]
+    scenario = {"seed": 1, "brief": True, "tasks": tasks, "events": events}
+    (path := tmp_path / "scenario.py").write_text(repr(scenario))
+    assert simulate("--replay", path, "--no-shrink", "--verbose").count("logs job.lost") == 1
+
+
+def test_job_that_ends_after_a_failover_lost_its_claim_keeps_its_turn(tmp_path):
+    """A failover loses the progress of a group while its fifth job runs. That run ends while the
+    earlier jobs are repeated. The group does not pass over the fifth job.
+    """
+    tasks = {"t0": {"body": [{"do": "work", "name": "work1", "takes": 0.2}]}}
+    job = {"task": "t0", "options": {"group": "g1"}}
+    parts = [job | {"count": 4}, job | {"takes": 1.6}, job | {"count": 3}]
+    events = [{"do": "burst", "parts": parts}, {"do": "failover", "loses": 1, "lag": 0.9}]
+    scenario = {"seed": 1, "brief": True, "tasks": tasks, "events": events}
+    (path := tmp_path / "scenario.py").write_text(repr(scenario))
+    log = simulate("--replay", path, "--no-shrink", "--verbose")
+    assert re.findall(r"job b(\d) of t0 starts", log) == [*"01234", *"01234567"]
 
 
 @pytest.mark.parametrize("takes", [2.5, 7])

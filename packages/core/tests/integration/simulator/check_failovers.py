@@ -54,10 +54,17 @@ def _carries_on(history):
                 yield "carries on", f"{claim.worker} abandoned {history.jobs.get(ref, ref)}"
 
 
+def _identity(claim):
+    return claim.ref, claim.row.worker_id, claim.row.claimed_at
+
+
 def _single_attempts(history):
     """A job with one attempt runs again only after a redrive, or if its claim was lost too."""
     for claim in history.lost_claims:
         if claim.run and claim.row.max_attempts == 1 and claim.settled == math.inf:
+            # Limitation: a lost claim passes for one that its worker made in the same second.
+            if sum(_identity(each) == _identity(claim) for each in history.lost_claims) > 1:
+                continue
             job = claim.run.job
             later = (run.began for run in job.runs if run.began > claim.run.began)
             if not all(job.was_redriven(claim.began, at) for at in later):

@@ -133,6 +133,9 @@ def _times(history, job):
     for name in {call.name for call in job.calls}:
         for call, later in itertools.pairwise(each for each in job.calls if each.name == name):
             is_delayed = call.outcome in {"retry", "snooze"} and not call.run.is_disturbed
+            # Limitation: a transaction that raises just before an outage is repeated without delay.
+            is_repeat = name.startswith("transaction") and later.run is call.run
+            is_delayed &= not is_repeat or history.is_calm(call.ended, later.began, call.run.worker)
             is_reset = job.was_redriven(call.began, later.began) or later.run.is_disturbed
             if is_delayed and not is_reset and later.wall < call.wall + RETRY_DELAY_S:
                 yield "early", f"{job} retried {name} after {later.wall - call.wall:.1f} s"

@@ -67,7 +67,7 @@ async def fail_over(world, event, write_in_vain):
         # Limitation: Postgres tells a lost claim from its successor by the time, in whole seconds.
         seconds = max(event.get("seconds", 0), 1 if standby else 0.01)
         history.note(f"the database restarts in {seconds} s")
-        world.trouble(None, seconds)
+        history.add_trouble(None, standby.at if standby else history.now(), history.now() + seconds)
         database.is_down = True
         database.begin_epoch()
         for transaction in [tx for each in history.workers for tx in each.engine.transactions]:
@@ -85,17 +85,16 @@ class _Standby:
     def __init__(self, world, database):
         self._world, self._database, history = world, database, world.history
         history.note("the standby falls behind")
-        world.trouble(None)
-        self._at, self._primary = history.now(), database.real._database
+        self.at, self._primary = history.now(), database.real._database
         if self._primary.transaction:
             self._primary.transaction.park()
         self._copy = sqlite3.connect(":memory:")
         self._primary.connection.backup(self._copy)
         database.told.clear()
         self._runs = {
-            claim: claim.run and _as_killed(claim.run, self._at)
+            claim: claim.run and _as_killed(claim.run, history.now())
             for claim in history.all_claims
-            if claim.settled > self._at or (claim.run and claim.run.busy_until > self._at)
+            if claim.settled > self.at or (claim.run and claim.run.busy_until > self.at)
         }
         self._jobs = {job: _observations(job) for job in history.jobs.values()}
 
@@ -107,11 +106,10 @@ class _Standby:
 
     async def promote(self):
         """Restore the copy, and rewind each claim whose worker has built on a lost commit."""
-        history, at, before = self._world.history, self._at, await self._checkpoints()
+        history, at, before = self._world.history, self.at, await self._checkpoints()
         with contextlib.closing(self._copy):
             self._copy.backup(self._primary.connection)
         history.losses.append((at, history.now()))
-        history.add_trouble(None, at, history.now())
         lost, rewound = before ^ await self._checkpoints(), set()
         for claim in [c for c in history.all_claims if c.began > at or c in self._runs]:
             told = self._database.told[claim.worker]
@@ -132,9 +130,9 @@ class _Standby:
         claim.is_lost, claim.run, claim.lost_run = True, killed, run
         claim.started = claim.started if killed else math.inf
         history.lost_claims.append(claim)
-        if claim.settled > self._at:
+        if claim.settled > self.at:
             claim.settled, claim.settlement, claim.is_saved = math.inf, None, False
-        if claim.began > self._at:
+        if claim.began > self.at:
             history.all_claims.remove(claim)
             history.claims[claim.ref].remove(claim)
         for undo in claim.undo:

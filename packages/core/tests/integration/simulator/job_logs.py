@@ -129,14 +129,18 @@ def _complete(history, job, logs):
         is_dropped = is_trimmed and run not in kept_runs and run not in {job.runs[0], job.runs[-1]}
         # The log of a thread that a shutdown leaves running is a separate write, which can fail.
         is_saved = run.claim.is_saved and run.claim.action != "refund"
-        # So is the log of an outcome that had to be retried. The worker reports that failure.
-        unsaved = (each.job_ids for each in run.worker.records if each.event == "logs.unsaved")
-        is_saved &= not any(run.claim.row.id in ids for ids in unsaved) or history.is_sound(
-            run.claim
-        )
+        is_saved &= not _has_lost_late_log(history, run)
         is_due = is_saved and line.at < until and not (run in cut_runs or is_dropped)
         if is_due and line.number not in stored:
             yield "lost line", f"{job} has not stored {line}"
+
+
+def _has_lost_late_log(history, run):
+    """Return whether a second fault hit a log that follows its outcome, as it does in a retry."""
+    claim = run.claim
+    own = (each for each in history.troubles if each.worker in {None, run.worker})
+    is_hit = any(0 <= each.began - claim.settled < history.margin for each in own)
+    return is_hit and not history.is_calm(run.ended, claim.settled, run.worker)
 
 
 def _once(history, job, logs):

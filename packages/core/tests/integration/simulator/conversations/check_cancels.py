@@ -59,7 +59,9 @@ def _may_look_killed(history, run, before):
 
 def _delay(history, clean_up, claimed):
     """Check that a clean-up starts soon after the work has stopped, or its claims have expired."""
-    runs = (run for talk in chain_of(history, clean_up.key) for run in talk.runs)
+    runs = [run for talk in chain_of(history, clean_up.key) for run in talk.runs]
+    lost = (claim.lost_run for claim in history.lost_claims if claim.lost_run)
+    runs += [run for run in lost if run.job.key == clean_up.key]
     due = max([claimed, *(run.busy_until for run in runs if run.began < clean_up.began)])
     ends = [each.recovered for each in history.troubles if each.began < clean_up.began]
     ends += [worker.exited for worker in history.workers if worker.ended < clean_up.began]
