@@ -56,7 +56,7 @@ ALL = lint integration conformance-postgres docs-examples contract-suite $(WINDO
 # The parts of `make test-release`: each suite's repeats, and the runs that no other tier has.
 REPEATS = integration compat contract-suite docs-examples celery postgres localstores sqlite core \
     mem browser workspace django6-repeats alone
-RELEASE = behaviour behaviour-lowest lowest-others saboteurs conformance $(REPEATS) alone-lowest full-size
+RELEASE = behaviour behaviour-lowest lowest-others saboteurs conformance $(REPEATS) alone-lowest full-size cluster
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow or repeat)"
 
 # $(call tier,NAME,JOBS,ENVIRONMENTS) runs a tier of tests, and prints a summary.

@@ -2,6 +2,9 @@
 
 The lock names no index and no path (decision 001). Pins that still fit are kept; to move them,
 delete the file, or pass uv's own `--upgrade` or `--upgrade-package NAME`.
+
+The group `cluster` is pinned in `.ci/cluster.lock`, because `make dev` installs the whole main
+lock. The workspace tests check that the two agree.
 """
 
 import difflib
@@ -13,6 +16,21 @@ from pathlib import Path
 
 from wheelhouse import LOCK, ROOT, members, uv
 
+CLUSTER_LOCK = ROOT / ".ci/cluster.lock"
+COMPILE = (
+    "pip",
+    "compile",
+    "--quiet",
+    "--universal",
+    "--python-version",
+    "3.11",
+    "--generate-hashes",
+    "--no-header",
+    "--no-annotate",
+    "--no-emit-index-url",
+    "--no-emit-find-links",
+)
+
 
 def compile_to(out: Path, *options: str) -> None:
     """Resolve all members with all extras, and the development tools, for every platform."""
@@ -21,17 +39,7 @@ def compile_to(out: Path, *options: str) -> None:
         for m in members()
     ]
     uv(
-        "pip",
-        "compile",
-        "--quiet",
-        "--universal",
-        "--python-version",
-        "3.11",
-        "--generate-hashes",
-        "--no-header",
-        "--no-annotate",
-        "--no-emit-index-url",
-        "--no-emit-find-links",
+        *COMPILE,
         "--all-extras",
         *(f"--no-emit-package={n}" for n in names),
         *options,
@@ -54,6 +62,8 @@ def main() -> int:
     """Write the lock file, or with `--check` compare it with a fresh resolution."""
     if "--check" not in sys.argv:
         compile_to(LOCK, *sys.argv[1:])
+        cluster = ("--group", "pyproject.toml:cluster", "--constraints", LOCK.name)
+        uv(*COMPILE, *sys.argv[1:], *cluster, "--output-file", CLUSTER_LOCK)
         return 0
     with tempfile.TemporaryDirectory() as scratch:
         fresh = Path(scratch) / LOCK.name

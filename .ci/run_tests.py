@@ -23,8 +23,8 @@ from wheelhouse import ROOT
 TIERS = {"quick": "not slow and not repeat", "all": "not repeat", "release": "repeat"}
 NONE_SELECTED = 5
 MOST_RETRIES = 3
-# Folders of core's tests that run only when they are named.
-SEPARATE_SUITES = {"browser", "compat", "integration", "windows"}
+# Folders of tests that run only when they are named.
+SEPARATE_SUITES = {"browser", "cluster", "compat", "integration", "windows"}
 # These suites check how processes exit, so their children keep Python's defaults; see lazy_gc.py.
 CHECK_EXITS = {ROOT / "packages" / name / "tests" for name in ("celery", "core", "sqlite")}
 

@@ -51,6 +51,13 @@ def retried() -> list[str]:
     ]
 
 
+def print_measurements() -> None:
+    """Print what tests have passed to `record_testsuite_property` under the name "measured"."""
+    for path in sorted(RESULTS.glob("*.xml")):
+        for each in ET.parse(path).iterfind(".//property[@name='measured']"):  # noqa: S314 - our own pytest wrote it
+            print(f"Measured in {path.stem}: {each.get('value')}")
+
+
 def left_out(environments: dict[str, Any]) -> list[str]:
     """Describe the skipped tests, databases and environments."""
     reasons = Counter(
@@ -89,6 +96,7 @@ def main() -> int:
     for name, (passed, failed, skipped) in legs.items():
         if passed or failed or skipped:
             print(f"{name:32} {passed:6} passed {failed:4} failed {skipped:4} skipped")
+    print_measurements()
     environments = {}
     for path in sorted(RESULTS.glob("*.json")):
         environments |= json.loads(path.read_bytes())["testenvs"]

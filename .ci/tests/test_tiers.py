@@ -20,10 +20,11 @@ TOX = configparser.ConfigParser(interpolation=None)
 TOX.read(ROOT / "tox.ini")
 NEED_THE_INTERNET = {"celery-upstream", "links", "prereleases"}
 MEASURE_THE_TESTS = {"coverage", "mutation"}
+IN_ONE_TIER = {"cluster", "windows"}
 SUITES = [
     *ROOT.glob("*/tests"),
     *ROOT.glob("packages/*/tests"),
-    *(ROOT / "packages/core/tests" / name for name in sorted(SEPARATE_SUITES - {"windows"})),
+    *(ROOT / "packages/core/tests" / name for name in sorted(SEPARATE_SUITES - IN_ONE_TIER)),
 ]
 
 
@@ -170,6 +171,15 @@ def test_workflows_and_guides_name_existing_environments():
     text = "".join(path.read_text() for each in patterns for path in ROOT.glob(each))
     named = {name for found in re.findall(r'LEGS="?([\w,-]+)', text) for name in found.split(",")}
     assert named - sections().keys() == {"repeats"}
+
+
+def test_the_summary_shows_measurements(tmp_path, monkeypatch, capsys):
+    """The summary prints what a test has measured, since tox hides the output of a passing run."""
+    monkeypatch.setattr(total, "RESULTS", tmp_path)
+    properties = '<properties><property name="measured" value="3 s"/></properties>'
+    (tmp_path / "cluster.xml").write_text(f'<testsuite tests="1">{properties}</testsuite>')
+    assert total.main() == 0
+    assert "Measured in cluster: 3 s" in capsys.readouterr().out
 
 
 def test_a_run_without_any_test_fails(tmp_path, monkeypatch, capsys):

@@ -88,6 +88,20 @@ jobs:
       - name: Test the guarantees of tasks at full size
         run: make test-release LEGS=full-size
 
+  cluster:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.11"
+      - run: sudo apt-get update
+      - name: Fail a Patroni cluster over under load
+        run: make test-release LEGS=cluster
+
   celery:
     runs-on: ubuntu-latest
     timeout-minutes: 60

@@ -16,6 +16,7 @@ from packaging.version import Version
 
 import release
 import total
+from lock import CLUSTER_LOCK
 from wheelhouse import LOCK, ROOT, members, pins
 
 PYTHONS = ("3.11", "3.12", "3.13", "3.14", "3.15")
@@ -41,14 +42,14 @@ def declared():
     return [r for r in map(Requirement, found) if r.name not in NAMES]
 
 
-def locked(python):
+def locked(python, lock):
     """Return the pinned version of each distribution under one Python."""
     environment = default_environment() | {
         "python_version": python,
         "python_full_version": f"{python}.9",
     }
     found = {}
-    for _, entry in pins(LOCK.read_text()):
+    for _, entry in pins(lock.read_text()):
         requirement = Requirement(entry.split(" \\")[0])
         if requirement.marker is None or requirement.marker.evaluate(environment):
             (pin,) = requirement.specifier
@@ -144,9 +145,10 @@ def test_every_distribution_is_published():
 @each_python
 def test_the_lock_file_satisfies_every_requirement(python):
     """Each third-party requirement that the repository declares is pinned in the dependency lock
-    file, at a version that satisfies the requirement.
+    file, at a version that satisfies the requirement. The cluster tests' own lock agrees with it.
     """
-    versions = locked(python)
+    versions = locked(python, LOCK) | locked(python, CLUSTER_LOCK)
+    assert locked(python, LOCK).items() <= versions.items()
     for requirement in declared():
         version = versions[canonicalize_name(requirement.name)]
         assert requirement.specifier.contains(version, prereleases=True), (
@@ -159,7 +161,7 @@ def test_the_lock_file_has_hashes_and_no_locations():
     """The dependency lock file has a hash for each pinned package. It contains no URLs and no
     paths, and pins none of alkstore's own packages.
     """
-    text = LOCK.read_text()
+    text = LOCK.read_text() + CLUSTER_LOCK.read_text()
     assert "/" not in text
     assert "@" not in text
     for name, entry in pins(text):

@@ -9,6 +9,8 @@ from postgres_fixtures import *  # noqa: F403
 from alkstore_postgres import PostgresStore
 from alkstore_postgres._notify.signals import PostgresSignals
 
+collect_ignore = ["cluster"]
+
 
 @pytest.fixture
 def has_tables(request):
