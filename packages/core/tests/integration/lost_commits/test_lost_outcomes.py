@@ -231,3 +231,21 @@ async def test_outcome_is_checked_after_the_worker_has_seen_the_new_epoch(bank):
 
     await bank.finish(await debit.enqueue())
     assert bank.ledger() == ["debit"]
+
+
+async def test_blocked_consumer_notices_that_its_offset_is_lost(bank):
+    """It handles the earlier event again. Until then, the blocking one could not be skipped."""
+    seen, stream = [], bank.store.stream("orders")
+
+    @bank.app.consumer("orders", "mailer")
+    async def mail(n: int):
+        seen.append(n)
+        if n == 2:
+            raise ValueError(n)
+
+    await stream.publish_many([1, 2])
+    async with running(bank.app):
+        await until(lambda: stream.get_offset("mailer"))
+        await bank.fail_over_async('UPDATE alkstore.__alkstore_consumers SET "offset" = 0')
+        await until(lambda: stream.get_offset("mailer"))
+    assert seen.count(1) == 2
