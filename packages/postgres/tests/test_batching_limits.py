@@ -4,6 +4,7 @@ import asyncio
 import random
 
 import pytest
+from full_pool import without_spare
 from opentelemetry.sdk.trace import TracerProvider
 
 from alkstore_core import DatabaseError, EnqueueOpts, ManualClock, QueueOpts
@@ -129,23 +130,27 @@ async def test_statement_timeouts_do_not_add_up(postgres_url, sql, inserts, monk
 @pytest.mark.slow
 @pytest.mark.oldest
 async def test_pool_timeouts_do_not_add_up(postgres_url, monkeypatch):
-    """Thirty concurrent `publish` calls are made while a store's only pooled connection is in use.
+    """Thirty concurrent `publish` calls are made while a store's connections are all in use.
     They wait for a connection at the same time rather than in turn, so all of them fail after one
     `pool_timeout`.
     """
     events, take = [], Connections.take
 
-    async def record(self):
+    async def record(self, **options):
         events.append("began")
         try:
-            return await take(self)
+            return await take(self, **options)
         finally:
             events.append("ended")
 
     monkeypatch.setattr(Connections, "take", record)
     monkeypatch.setattr(coalescing, "MOST", 3)
     opts = PostgresOpts(pool_size=1, pool_timeout=0.2)
-    async with PostgresStore(postgres_url, opts=opts) as store, store.begin_tx():
+    async with (
+        PostgresStore(postgres_url, opts=opts) as store,
+        store.begin_tx(),
+        without_spare(store),
+    ):
         events.clear()
         calls = [store.stream(f"s{n % 5}").publish(n) for n in range(30)]
         errors = await asyncio.gather(*calls, return_exceptions=True)

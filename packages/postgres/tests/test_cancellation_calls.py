@@ -5,6 +5,7 @@ import contextlib
 import random
 
 import pytest
+from full_pool import without_spare
 
 from alkstore_postgres import PostgresOpts, PostgresStore
 
@@ -83,12 +84,12 @@ async def test_cancelled_calls_leak_no_sessions_or_claims(postgres_url, sql):
 
 
 async def test_an_enqueue_cancelled_while_waiting_for_the_pool_stores_nothing(postgres_url, sql):
-    """Four enqueues wait because a store's only pooled connection is in use, and the last of them
+    """Four enqueues wait because a store's connections are all in use, and the last of them
     is cancelled. When the connection becomes free, the other three store their jobs, and the
     cancelled one stores nothing.
     """
     async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
-        async with store.begin_tx():
+        async with store.begin_tx(), without_spare(store):
             calls = [asyncio.create_task(store.queue("q").enqueue(n)) for n in range(3)]
             await asyncio.sleep(0.05)
             late = asyncio.create_task(store.queue("q").enqueue(99))

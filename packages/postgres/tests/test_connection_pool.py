@@ -240,3 +240,60 @@ async def test_heartbeats_go_on_while_a_blocked_call_has_the_last_connection(pos
             with pytest.raises(DatabaseError, match=r"does not answer: .* waiting for locks"):
                 await queue.stats()
         await blocked
+
+
+async def test_an_enqueue_that_waits_for_a_key_shares_the_spare_connection(postgres_url, sql):
+    """It takes short turns while transactions hold the pool, so that heartbeats get through."""
+    opts = PostgresOpts(pool_size=4, pool_timeout=5)
+    async with PostgresStore(postgres_url, opts=opts) as store:
+        task = App(store).task(name="one")(lambda: None).using(unique_key="k")
+        await store.queue("q").enqueue(1)
+        job = await store.queue("q").claim_one("w")
+        async with store.begin_tx() as tx, store.begin_tx(), store.begin_tx(), store.begin_tx():
+            await task.using(tx=tx).enqueue()
+            blocked = asyncio.ensure_future(task.enqueue())
+            await until(lambda: store._runtime.engine.lock_waits._line)
+            await until(lambda: sql.fetchval(SESSIONS + " AND wait_event_type = 'Lock'"))
+            assert await job.heartbeat(60)
+            assert not blocked.done()
+        await blocked
+
+
+async def test_a_stream_of_heartbeats_starves_no_call(postgres_url):
+    """They wait in line, unless that takes long."""
+    async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1)) as store:
+        await (queue := store.queue("q")).enqueue_many(range(8))
+        jobs, is_done = [await queue.claim_one("w") for _ in range(8)], False
+
+        async def renew(job):
+            while not is_done:
+                assert await job.heartbeat(60)
+
+        async with asyncio.TaskGroup() as group:
+            for job in jobs:
+                group.create_task(renew(job))
+            for _ in range(5):
+                assert 8 == (await queue.stats()).processing
+            is_done = True
+
+
+async def test_a_worker_takes_no_jobs_while_transactions_hold_the_pool(postgres_url, caplog):
+    """They would fail for want of a connection. The log says why they wait."""
+    async with PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1, pool_timeout=2)) as store:
+        app, stop, later = App(store), StopToken(), []
+
+        @app.task(keep_result=60, max_attempts=1)
+        async def work(is_first: bool):
+            async with store.transaction():
+                if is_first:
+                    later.append(await work.enqueue(False))
+                    await until(lambda: "raise pool_size" in caplog.text)
+
+        first = await work.enqueue(True)
+        worker = asyncio.create_task(app.run(stop=stop, signals=False))
+        try:
+            await first.result(60)
+            await later[0].result(60)
+        finally:
+            stop.stop()
+            await worker

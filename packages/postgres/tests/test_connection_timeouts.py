@@ -3,6 +3,7 @@
 import asyncio
 
 import pytest
+from full_pool import without_spare
 
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
@@ -10,14 +11,14 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 
 @pytest.mark.slow
 @pytest.mark.oldest
-async def test_calls_time_out_when_transactions_hold_the_whole_pool(postgres_url):
-    """Open transactions hold every connection in a store's pool. Any further call waits for
+async def test_calls_time_out_when_no_connection_is_free(postgres_url):
+    """Transactions hold a store's pool, and its spare connection is busy. Any call waits for
     `pool_timeout` and then raises a DatabaseError that mentions `pool_size`. Calls work again once
     the transactions have ended.
     """
     opts = PostgresOpts(pool_size=2, pool_timeout=0.3)
     async with PostgresStore(postgres_url, opts=opts) as store:
-        async with store.begin_tx(), store.begin_tx(), asyncio.timeout(5):
+        async with store.begin_tx(), store.begin_tx(), without_spare(store), asyncio.timeout(5):
             outcomes = await asyncio.gather(
                 *(store.queue("q").enqueue(n) for n in range(20)),
                 store.queue("q").stats(),

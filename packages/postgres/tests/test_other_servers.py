@@ -3,6 +3,7 @@
 import asyncio
 
 import pytest
+from proxy import Deaf
 from server import sqlalchemy_url
 from sqlalchemy.ext.asyncio import create_async_engine
 from waiting import until
@@ -21,7 +22,9 @@ CREATE FUNCTION pg_catalog.version() RETURNS text RETURN '{}'
 SIGNS = {
     "CockroachDB": VERSION.format("CockroachDB CCL v24.1.32 (x86_64-pc-linux-gnu)"),
     "YugabyteDB": VERSION.format("PostgreSQL 15.2-YB-2.25.1.0-b0 on x86_64-pc-linux-gnu"),
-    "Aurora DSQL": "CREATE FUNCTION dsql_major_version() RETURNS int RETURN 1",
+    "Aurora DSQL": (
+        "CREATE SCHEMA sys; CREATE FUNCTION sys.dsql_major_version() RETURNS int RETURN 1"
+    ),
 }
 REJECT_DDL = """
 DROP SCHEMA IF EXISTS alkstore CASCADE;
@@ -95,7 +98,7 @@ async def test_store_that_a_join_has_opened_warns_at_its_first_claim(postgres_ur
     app = App(postgres_url)
     async with sql.transaction():
         await app.task(name="q")(lambda: None).using(tx=sql).enqueue()
-    await app.store.queue("q").claim_one("w")
+    await asyncio.to_thread(app.store.queue("q").claim_one, "w")
     await until(lambda: warnings(caplog))
     await app.close()
 
@@ -109,3 +112,16 @@ async def test_migration_keeps_its_ddl_on_the_coordinator(postgres_url, sql, cap
         await sql.execute(as_sql("alkstore", scripts()))
     async with PostgresStore(postgres_url) as store:
         assert [] == await store.diagnose() == warnings(caplog)
+
+
+async def test_store_opens_after_a_cancelled_check(postgres_url):
+    """A timeout around `open` does not affect the next call."""
+    async with Deaf(postgres_url) as proxy:
+        proxy.deaf_to, store = b"CockroachDB", PostgresStore(proxy.url)
+        opening = asyncio.create_task(store.open())
+        await until(lambda: proxy.swallowed)
+        opening.cancel()
+        await asyncio.wait([opening])
+        del proxy.deaf_to
+        async with store:
+            assert 1 == await store.queue("q").enqueue(1)

@@ -33,7 +33,10 @@ _SIGNS: Final = {
     "CockroachDB": "strpos(version(), 'CockroachDB') > 0",
     "YugabyteDB": "strpos(version(), '-YB-') > 0",
     # Its version is that of plain Postgres.
-    "Aurora DSQL": "EXISTS (SELECT 1 FROM pg_proc WHERE proname = 'dsql_major_version')",
+    "Aurora DSQL": (
+        "CASE WHEN has_schema_privilege(to_regnamespace('sys'), 'USAGE') "
+        "THEN to_regproc('sys.dsql_major_version') IS NOT NULL END"
+    ),
 }
 _HAS_CITUS: Final = "has_table_privilege(to_regclass('pg_dist_partition'), 'SELECT')"
 

@@ -2,7 +2,7 @@
 SELECT (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) AS epoch;
 
 -- ACCESS
-SELECT has_function_privilege(current_user, to_regprocedure('pg_stat_get_bgwriter_stat_reset_time()'), 'EXECUTE'), has_function_privilege('public', to_regprocedure('pg_stat_get_bgwriter_stat_reset_time()'), 'EXECUTE'), has_function_privilege('public', to_regprocedure('set_config(text, text, boolean)'), 'EXECUTE');
+SELECT has_function_privilege(current_user, to_regprocedure('pg_stat_get_bgwriter_stat_reset_time()'), 'EXECUTE'), has_function_privilege('public', to_regprocedure('pg_stat_get_bgwriter_stat_reset_time()'), 'EXECUTE'), has_function_privilege('public', to_regprocedure('set_' || 'config(text, text, boolean)'), 'EXECUTE');
 
 -- ADD_ONE
 WITH added AS

@@ -1,5 +1,5 @@
 -- IDENTIFY
-SELECT has_table_privilege(to_regclass('pg_dist_partition'), 'SELECT'), strpos(version(), 'CockroachDB') > 0, strpos(version(), '-YB-') > 0, EXISTS (SELECT 1 FROM pg_proc WHERE proname = 'dsql_major_version');
+SELECT has_table_privilege(to_regclass('pg_dist_partition'), 'SELECT'), strpos(version(), 'CockroachDB') > 0, strpos(version(), '-YB-') > 0, CASE WHEN has_schema_privilege(to_regnamespace('sys'), 'USAGE') THEN to_regproc('sys.dsql_major_version') IS NOT NULL END;
 
 -- IS_DISTRIBUTED
 SELECT EXISTS (SELECT *

@@ -17,6 +17,7 @@ from alkstore_core._state.selection import Selection, select
 from alkstore_core.cli._errors import NoDatabase
 from alkstore_core.cli._task_names import full_name, mention_full_name
 from alkstore_core.registry import NEEDS_URL
+from alkstore_core.support.capabilities import ProbesServer
 from alkstore_core.support.platforms import sqlite_uri
 from alkstore_core.support.urls import SecretUrl, is_connection_string, public_parts, shown_url
 
@@ -70,6 +71,15 @@ async def opened(url: str | None, *, create: bool = False) -> AsyncGenerator[Sto
             )
     async with _store_at(url) as store:
         yield store
+
+
+async def probe(url: str) -> None:
+    """Raise like `opened` if a database's file or server is out of reach. Change nothing in it."""
+    url = checked_url(url)
+    if (path := file_of(url)) is not None and not exists(path):
+        raise NoDatabase(f"there is no file {path}")
+    if isinstance(engine := _store_at(url)._runtime.engine, ProbesServer):  # noqa: SLF001
+        await engine.probe()
 
 
 def checked_url(url: str | None) -> str:

@@ -6,6 +6,7 @@ import socket
 import sys
 import types
 
+import psycopg
 import pytest
 from click.testing import CliRunner
 
@@ -194,3 +195,14 @@ def test_doctor_names_an_unreachable_shard(shop, urls):
         assert found["message"].startswith("shard 'us' is unreachable")
         cli("doctor --strict", 1)
         assert "unreachable" not in cli("doctor --shard main")
+
+
+@pytest.mark.slow
+def test_doctor_changes_no_shard_that_it_does_not_check(shop, urls, databases, tmp_path):
+    """It creates neither tables nor a file."""
+    with databases.empty() as empty, psycopg.connect(empty) as connection:
+        shop.app = App(urls[None], shards={"eu": empty, "us": f"sqlite:///{tmp_path}/gone.db"})
+        (found,) = [each for each in cli("doctor --json")["findings"] if "shard" in each["code"]]
+        assert connection.execute("SELECT to_regnamespace('alkstore')").fetchone() == (None,)
+    assert found["message"].startswith("shard 'us' is unreachable: there is no file")
+    assert not (tmp_path / "gone.db").exists()

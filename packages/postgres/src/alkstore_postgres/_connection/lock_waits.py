@@ -69,8 +69,9 @@ class _BlockedError(Exception):
 class _Turns:
     """Rations the waits in the database where no connection can be spared for long.
 
-    That is so behind a pooler, whose connections many processes share, and in a pool of one. After
-    a wait in vain, the next is longer, so that it outlasts a queue of short transactions.
+    That is so behind a pooler, whose connections many processes share, in a pool of one, and while
+    transactions hold the pool. After a wait in vain, the next is longer, so that it outlasts a
+    queue of short transactions.
     """
 
     def __init__(self, pool_timeout: float) -> None:
@@ -101,7 +102,7 @@ class LockWaits:
         opts: PostgresOpts,
         pool: Pool | None,
         lock_timeout: Callable[[], Awaitable[float]],
-        is_direct: Callable[[], bool],
+        can_spare: Callable[[], bool],
     ) -> None:
         """`pool` is that of the application's engine, if the store uses it.
 
@@ -109,7 +110,7 @@ class LockWaits:
         """
         self._opts = opts
         self._lock_timeout = lock_timeout
-        self._is_direct = is_direct
+        self._can_spare = can_spare
         self._spare = ((isinstance(pool, QueuePool) and pool.size()) or opts.pool_size) // 2
         """How many connections may wait for a lock."""
         self._line: list[asyncio.Event] = []
@@ -171,7 +172,7 @@ class LockWaits:
     def _allowed_wait(self, moved_up: asyncio.Event, turn: float) -> float | None:
         """Return how long a write may wait in the database, or `None` if it is not its turn."""
         position = self._line.index(moved_up)
-        if self._spare and self._is_direct():
+        if self._spare and self._can_spare():
             is_alone = len(self._line) == 1 < self._spare
             return None if position >= self._spare else math.inf if is_alone else turn
         is_at_front = position == 0 or (self._turns.have_succeeded and position < self._spare)

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from alkstore_core import AlkstoreError, DatabaseError, __version__
+from alkstore_core import DatabaseError, __version__
 from alkstore_core.cli._commands.doctor_checks import Bounds, Result, examine
 from alkstore_core.cli._errors import DATABASE, OK, REFUSED, NoDatabase
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._open_store import opened, probe, run
 from alkstore_core.cli._params import OFFSET, Seconds, json_option, url_option
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._render.findings import FindingLines
@@ -90,15 +90,14 @@ async def _examine(url: str | None, bounds: Bounds) -> Sequence[Result]:
 
 
 async def _try_shard(app: App, name: str) -> Result | None:
-    """Report it if a shard that is not being checked cannot even be opened."""
+    """Report it if a shard that is not being checked is unreachable."""
     try:
-        async with opened(url_of(app, name)):
-            return None
-    except (AlkstoreError, NoDatabase) as error:
-        message = f"shard {name!r} is unreachable or cannot be opened: {error}"
-        return Result("shard.unreachable", "warning", message)
+        await probe(url_of(app, name))
     except click.UsageError:
-        return None  # No command can open it, as when it is in memory.
+        pass  # No command can open it, as when it is in memory.
+    except Exception as error:  # noqa: BLE001 - it must not hide the main store's results.
+        return Result("shard.unreachable", "warning", f"shard {name!r} is unreachable: {error}")
+    return None
 
 
 def _fields(result: Result) -> dict[str, Any]:
