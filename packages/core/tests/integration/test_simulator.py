@@ -133,7 +133,14 @@ def test_planted_failover_bugs_are_caught():
     give a job the wrong outcome after a loss, or advance a group by lost commits. For each, a seed
     fails with the bug and not without it.
     """
-    assert simulate(module="simulator.planted_failovers").count("catches the bug") == 10
+    assert simulate(module="simulator.planted_failovers").count("catches the bug") == 11
+
+
+def test_blocked_consumer_can_be_skipped_after_a_failover_lost_its_offset():
+    """In this seed, a failover loses the offset that a consumer has saved before a failing event.
+    The operator can still skip that event.
+    """
+    simulate("--failovers", "--consumers", "--seed", 1082, "--no-shrink")
 
 
 def test_transfer_loses_its_debit_only_without_the_check(tmp_path):

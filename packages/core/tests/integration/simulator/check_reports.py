@@ -78,7 +78,11 @@ async def check_statistics(world):
         return
     period = 3600 if age < 3000 else 86_400
     summaries = {each.name: each for each in await fleet.tasks(period=period)}
+    stored = {row["key"] for row in await world.stored_rows("records")} if history.losses else ()
     for task in world.scenario["tasks"]:
+        # Limitation: a worker does not list its tasks again after a failover has lost that commit.
+        if history.losses and f"task/{task}" not in stored:
+            continue
         claims = _attempts_of(history, task)
         claims = [each for each in claims if SENT_HEADER not in each.row.headers]
         sure = [each for each in claims if _is_counted(history, each)]

@@ -73,6 +73,7 @@ class History:
         """The rows of the finished jobs at the end."""
         self.violations = []
         self.log = []
+        self._lines = {}
         self._loop = loop
         self._latest_wall = 0
 
@@ -95,6 +96,8 @@ class History:
 
     def entry(self, job, claim):
         """Return the entry in which a new run records itself. A lost claim gets an unlisted one."""
+        # A lost run may still store its log, so all entries of a job number their lines together.
+        job.lines = self._lines.setdefault(job.id, self.jobs.get(job.id, job).lines)
         return job if claim.is_lost else self.jobs.setdefault(job.id, job)
 
     def engine_called(self, worker, method, args, answer):

@@ -21,7 +21,7 @@ BUGS = [
     ("--failovers --branches", 0, *_UNVERIFIED),
     ("--failovers --holds", 18, *_UNVERIFIED),
     ("--failovers --conversations", 3, *_UNVERIFIED),
-    ("--failovers --consumers", 3, EpochSession.has_lost, "= progress", "= progress; return False"),
+    ("--failovers --consumers", 4, EpochSession.has_lost, "= progress", "= progress; return False"),
     # A harmless new epoch makes a job start over, or abandon its claim.
     ("--restarts --branches", 0, Basis.verify, "await self._finds(", "not await self._finds("),
     ("--restarts --conversations", 15, Basis._find_claim, " not in ", " in "),
@@ -30,6 +30,8 @@ BUGS = [
     ("--failovers --branches", 2, after_loss, "Snooze(0)", "OSError()"),
     # A group moves on by what a worker has read before a loss.
     (_GROUPS, 0, Watcher.follow_epoch, "self.released_ids, self.lookahead =", "_ ="),
+    # A worker does not store a group's next check again.
+    (_GROUPS, 1, Watcher.follow_epoch, "self._rechecks.forget_stored()", "pass"),
 ]
 """The simulator's options, the seed to try first, a function, and a change to its source."""
 

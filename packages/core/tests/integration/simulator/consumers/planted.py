@@ -21,10 +21,10 @@ BUGS = [
     ("pause", 0, follow, "if pause is not None", "if False"),
     # A move does not wait for the last save, or a process saves after it has lost its lease.
     ("move stays", 41, follow, "await _save(context)", "pass"),
-    ("move stays", 97, Offsets.lock, "raise MovedError", "pass"),
+    ("move stays", 107, Offsets.lock, "raise MovedError", "pass"),
     ("repeated skip", 4, actions.skip, "return False", "return True"),
     ("no loss", 3, actions.skip, "keys.name, offset)", "keys.name, offset + 1)"),
-    ("keep_unread", 0, FleetStreams.trim_stream, "min([", "max(["),
+    ("keep_unread", 1, FleetStreams.trim_stream, "min([", "max(["),
     # A stopped consumer does not notice a skip.
     ("recovers", 0, wait_until_freed, "with _watching(context)", "if True"),
 ]
