@@ -199,7 +199,8 @@ class TestResults(WithProbes):
             return 0
 
         with monkeypatch.context() as patch:
-            patch.setattr(Records(store).reader(), "settle", ack)
+            # On the class, because Postgres tries again in a transaction, in case of a new epoch.
+            patch.setattr(type(Records(store).reader()), "settle", ack)
             async with running(app):
                 await until(lambda: lost)
         assert await Records(store).get(f"job/{ref.id}/outcome") is None
