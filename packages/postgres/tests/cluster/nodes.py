@@ -88,7 +88,8 @@ class Patroni(contextlib.ExitStack):
         )
         wait_for("etcd", lambda: self._http.get(f"http://{self._etcd}/health").is_success)
         example = re.search(r"^global\n[^`]*", GUIDE.read_text(), re.MULTILINE)[0]
-        lines = [re.sub(r"\n +(bind|server) .*", "", example), f"bind {self.proxy}"]
+        lines = [re.sub(r"\n +server .*", "", example).replace("bind :5432", f"bind {self.proxy}")]
+        assert f"bind {self.proxy}" in lines[0]
         for node, api in self._apis.items():
             lines.append(f"server {node} {self._postgres[node]} check port {api.split(':')[1]}")
             self.callback(self._kill_postgres, node)
