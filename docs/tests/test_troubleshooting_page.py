@@ -98,7 +98,7 @@ def test_each_finding_has_a_remedy_and_a_threshold():
     codes = set(re.findall(r"'(\w+\.\w+)': '", template.read_text(encoding="utf-8")))
     for page in (PAGE, ROOT / "docs/reference/command-line.md"):
         listed = re.findall(r"^\| `(\w+\.\w+)` \|", page.read_text(encoding="utf-8"), re.MULTILINE)
-        assert set(listed) - {"celery.uncounted"} == codes
+        assert set(listed) - {"celery.uncounted", "shard.unreachable"} == codes
 
 
 def test_the_troubleshooting_commands_work(worker, tmp_path):

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Generator, Sequence
 
 WINDOWS: Final[bool] = sys.platform == "win32"
+LINUX: Final[bool] = sys.platform == "linux"
 
 
 def _signals(*names: str) -> tuple[signal.Signals, ...]:

@@ -12,8 +12,9 @@ import contextlib
 import contextvars
 import socket
 import struct
-import sys
 from typing import TYPE_CHECKING, Final
+
+from alkstore_core.support.platforms import LINUX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -48,7 +49,7 @@ def has_keepalives(raw: asyncpg.Connection) -> bool:
 
 def silent_seconds(raw: asyncpg.Connection) -> float:
     """Return the time since the server's last answer if it is known to ignore packets, or 0."""
-    if sys.platform == "linux" and (sock := _socket_of(raw)) is not None:
+    if LINUX and (sock := _socket_of(raw)) is not None:
         with contextlib.suppress(OSError, struct.error):
             info = sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _TCP_INFO.size)
             retransmits, probes, milliseconds = _TCP_INFO.unpack(info)
@@ -58,7 +59,7 @@ def silent_seconds(raw: asyncpg.Connection) -> float:
 
 def _silence_limit(sock: socket.socket) -> int | None:
     """Return when keepalives would give up, unless they are off or the user has set a timeout."""
-    if sys.platform == "linux":
+    if LINUX:
         names = socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT
         with contextlib.suppress(OSError):
             idle, interval, count = (sock.getsockopt(socket.IPPROTO_TCP, name) for name in names)
