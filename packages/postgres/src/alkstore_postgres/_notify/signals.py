@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core.errors import Closed, DatabaseError, NotSupported
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Fired, Topic
+from alkstore_core.support.capabilities import MayPoll
 from alkstore_core.support.names import RESERVED_PREFIX
 from alkstore_core.support.outages import Outages
 from alkstore_core.support.peers import PeerSignals
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
     from alkstore_postgres._notify.probe import Borrow
 
 
-class PostgresSignals(Hub, PeerSignals):
+class PostgresSignals(Hub, PeerSignals, MayPoll):
     """A hub that also receives wakes from the database.
 
     This store's own commits may wake a subscriber twice: directly and through NOTIFY. After a
@@ -89,7 +90,8 @@ class PostgresSignals(Hub, PeerSignals):
         )
 
     @property
-    def _is_polling(self) -> bool:
+    def is_polling(self) -> bool:
+        """See `MayPoll`."""
         return not self._listens or self._listener.is_failing
 
     async def subscribe(self, topic: Topic) -> Subscription:
@@ -105,12 +107,12 @@ class PostgresSignals(Hub, PeerSignals):
         # A temporary subscription makes the listener LISTEN on the topic's channel. It also
         # receives the notifications of earlier commits, which the caller must not get.
         with contextlib.closing(self.attach(topic)):
-            if not (self._is_polling and can_poll(topic)):
+            if not (self.is_polling and can_poll(topic)):
                 try:
                     await self._listener.listen()
                     return self.attach(topic)
                 except DatabaseError as error:
-                    if isinstance(error, Closed) or not (self._is_polling and can_poll(topic)):
+                    if isinstance(error, Closed) or not (self.is_polling and can_poll(topic)):
                         raise
             return await self._poller.subscribe(topic)
 
@@ -135,7 +137,7 @@ class PostgresSignals(Hub, PeerSignals):
 
     def send(self, group: str, message: str) -> None:
         """Send a message to a group of workers, with NOTIFY."""
-        if self._notify is not None and not self._is_polling and not self._closed:
+        if self._notify is not None and not self.is_polling and not self._closed:
             self._notify(channel_of(self._schema, self._topic_of(group)), message)
 
     def changed(self) -> None:
@@ -146,7 +148,7 @@ class PostgresSignals(Hub, PeerSignals):
         if not self._closed:
             if self._listens:
                 self._listener.look()
-            self._poller.update(needed=self._is_polling)
+            self._poller.update(needed=self.is_polling)
 
     async def end(self) -> None:
         """Close all subscriptions and the LISTEN connection, and stop polling."""
@@ -193,8 +195,8 @@ class PostgresSignals(Hub, PeerSignals):
 
     def _on_trust_changed(self) -> None:
         if not self._closed:
-            self._poller.update(needed=self._is_polling)
-        if not self._is_polling:
+            self._poller.update(needed=self.is_polling)
+        if not self.is_polling:
             self._on_back()
 
     def _on_back(self) -> None:

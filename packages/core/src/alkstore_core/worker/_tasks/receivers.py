@@ -12,6 +12,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import Fired
+from alkstore_core.support.capabilities import MayPoll
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -25,6 +26,9 @@ WAIT_S: Final = 0.25
 
 POLL_S: Final = 0.01
 """How soon a waiting job notices that it must give up its slot."""
+
+READ_S: Final = 0.1
+"""How often to read if the store polls, because its own next poll may come after `WAIT_S`."""
 
 
 class Receivers:
@@ -41,6 +45,7 @@ class Receivers:
         self.can_spare = can_spare
         self._waiting: dict[asyncio.Future[StoredRecord], str] = {}
         self._must_read = asyncio.Event()
+        self._read_at = 0.0
 
     async def wait(
         self, run: Run, prefix: str, is_interrupted: Callable[[], bool]
@@ -55,10 +60,16 @@ class Receivers:
                     return message.result()
                 if time.monotonic() >= end:
                     break
+                if time.monotonic() >= self._read_at + READ_S and self._is_polling():
+                    self._must_read.set()
                 await asyncio.wait((message,), timeout=POLL_S)
             return None
         finally:
             del self._waiting[message]
+
+    def _is_polling(self) -> bool:
+        signals = self._records.runtime.engine.signals
+        return isinstance(signals, MayPoll) and signals.is_polling
 
     def head_start(self) -> float:
         """Return how long to put off a message's watches, whose queries would slow its job down."""
@@ -78,6 +89,7 @@ class Receivers:
         """Read messages for the waiting jobs until cancelled. After an error they time out."""
         while await self._must_read.wait():
             self._must_read.clear()
+            self._read_at = time.monotonic()
             waiting = {each: prefix for each, prefix in self._waiting.items() if not each.done()}
             with contextlib.suppress(AlkstoreError):
                 prefixes = list(waiting.values())[:PAGE]
