@@ -18,6 +18,9 @@ WHERE alkstore.__alkstore_consumers."offset" < 4611686018427387904 ORDER BY alks
 -- MAY_READ
 SELECT has_sequence_privilege($1::VARCHAR, 'SELECT') AS has_sequence_privilege_1;
 
+-- MAY_READ_CACHES
+SELECT has_table_privilege('pg_catalog.pg_sequence', 'SELECT');
+
 -- CACHE_SIZE
 SELECT pg_catalog.pg_sequence.seqcache
 FROM pg_catalog.pg_sequence
