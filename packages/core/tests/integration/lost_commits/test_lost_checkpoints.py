@@ -6,6 +6,7 @@ import uuid
 from dataclasses import dataclass, field
 
 import pytest
+from task_rig import counts
 from waiting import until
 
 from alkstore_core import current_job
@@ -205,3 +206,26 @@ async def test_run_relies_on_what_an_earlier_run_has_saved(bank, loses, lost):
         job.step_sync("debit", debit)
 
     await assert_starts_over(bank, await order.enqueue(), loses)
+
+
+async def test_lost_suspension_ends_with_the_claim(bank):
+    """The parent is claimed again in the database, so it goes on when that claim expires."""
+    lags = asyncio.Event()
+
+    @bank.task()
+    async def child():
+        bank.lag()
+        lags.set()
+        await counts(bank.store.queue(parent.name), processing=0)
+        await bank.fail_over_async()
+
+    @bank.task(visibility_timeout=3)
+    async def parent():
+        try:
+            await current_job().call("child", child.bind())
+        finally:
+            await lags.wait()
+        await bank.book("credit")
+
+    await bank.finish(await parent.enqueue())
+    assert bank.ledger() == ["credit"]

@@ -10,7 +10,7 @@ from django.db import transaction
 from join_clients import KINDS, connect, done
 from server import sqlalchemy_url
 from sqlalchemy import create_engine, text
-from task_rig import running
+from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import DeadJob, current_job
@@ -330,6 +330,8 @@ async def test_unwatched_once_is_checked_before_a_refund(bank, dependent):
 
     @bank.task(**{"on_dead": refund} if dependent == "on_dead" else {})
     async def debit():
+        # If the parent's suspension were lost too, it would go on only when its claim expires.
+        await counts(bank.store.queue(parent.name), processing=0)
         bank.lag()
         async with connect("raw-psycopg", bank.url) as client, client.transaction():
             await book(client, "debit")
