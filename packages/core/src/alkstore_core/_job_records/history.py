@@ -14,6 +14,7 @@ from alkstore_core.support.stored_names import (
     CHANGES_PART,
     ERROR_PART,
     JOB_PREFIX,
+    LEFT_CLEAN_UPS_PART,
     MISMATCHES_PART,
     STEP_PREFIX,
 )
@@ -35,7 +36,11 @@ _READ_NESTED: Final = 16 * READ
 """The same for a record with a long name. In a branch, the name is a path, and is stored twice."""
 _LONG_NAME: Final = re.compile(r'\{"v": 2, "name": "(?!.{0,1000}?", "kind")')
 
-CHANGE_STATES: Final = {CHANGES_PART: "excused", MISMATCHES_PART: "undeclared"}
+CHANGE_STATES: Final = {
+    CHANGES_PART: "excused",
+    MISMATCHES_PART: "undeclared",
+    LEFT_CLEAN_UPS_PART: "leftover",
+}
 """The records that list mismatches, each with the state that the timeline gives those."""
 
 _KEY: Final = re.compile(r'[{,]\s*"(\w+)":\s*')

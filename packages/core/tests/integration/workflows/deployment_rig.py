@@ -18,6 +18,7 @@ class Deployment:
 
     def __init__(self, store):
         self.store, self.effects, self.handled = store, [], []
+        self.app_options = {}
 
     def do(self, effect):
         """Have an effect, as a blocking client does."""
@@ -40,7 +41,7 @@ class Deployment:
 
         function = flow if inspect.iscoroutinefunction(body) else plain_flow
         function.__qualname__ += str(next(_versions))
-        self.app = app = App(self.store)
+        self.app = app = App(self.store, **self.app_options)
 
         @app.task(name="alert")
         def alert(dead: DeadJob) -> None:

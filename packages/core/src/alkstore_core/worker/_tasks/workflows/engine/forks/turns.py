@@ -64,6 +64,7 @@ class Turns(Generic[S]):
         if self._heap and self._heap[0][1] in self._ready:
             number, token = heapq.heappop(self._heap)
             self.taken = max(self.taken, number)
+            self._replay.taken = max(self._replay.taken, number)
             return self._ready.pop(token)
         return None
 

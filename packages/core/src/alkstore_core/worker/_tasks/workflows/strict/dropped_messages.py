@@ -1,0 +1,75 @@
+"""Keep and report the received messages that `job.changed` has let a job skip.
+
+Their checkpoints end with the job, so each is copied to where unread messages are kept. If a later
+run receives one after all, as after a rollback, its copy goes, so that nobody sends it again.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from alkstore_core._state.flows.holds import changes_key
+from alkstore_core._state.flows.unread import KEEP_S, unread_prefix
+from alkstore_core._state.keys import digest
+from alkstore_core._store.records import record
+from alkstore_core.support.logs import job_event
+from alkstore_core.support.shards import active_shard, public_id
+from alkstore_core.support.stored_names import DROPPED_PART
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core.spi import RecordWrite, Settlement
+    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+    from alkstore_core.worker._tasks.workflows.strict.past import Past
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+def with_dropped(workflow: RunState, past: Past, settlement: Settlement) -> Settlement:
+    """Add the changes to a job's dropped messages to an attempt's outcome."""
+    ref, has_ended = workflow.context.ref, settlement.action == "ack"
+    before = set(workflow.peek(key := changes_key(ref, DROPPED_PART)).get("names", ()))
+    unreached = {name: each for name, each in past.messages.items() if name not in workflow.entered}
+    dropped = {n: each for n, each in unreached.items() if n in before or past.has_skipped(n)}
+    if not (dropped or before):
+        return settlement
+    if new := [each for name, each in dropped.items() if name not in before]:
+        _warn(workflow, new)
+    # The time for which they are kept counts from the job's end.
+    copies = [_copy(workflow, each) for each in (dropped.values() if has_ended else new)]
+    used = [_copy(workflow, past.messages[n]) for n in before & past.messages.keys() - {*dropped}]
+    names = record(key, {"names": list(dropped)}, workflow.task.status_ttl, ref)
+    return settlement._replace(
+        records=(*settlement.records, names, *copies),
+        deletions=(*settlement.deletions, *((each.key, each.version) for each in used)),
+    )
+
+
+def _topic(workflow: RunState, key: str) -> str:
+    saved = workflow.peek(key)
+    path = f"{saved['branch']}/" if saved.get("branch") else ""
+    return str(saved["name"].removeprefix(path).rpartition(" #")[0])
+
+
+def _copy(workflow: RunState, key: str) -> RecordWrite:
+    """Build the record that shows the message of the checkpoint whose value has `key`."""
+    ref, saved, version = workflow.context.ref, workflow.peek(key), workflow.saved[key].version
+    topic = _topic(workflow, key)
+    fields = {"state": "dropped", "topic": topic, "at": saved["to"], "value": saved["value"]}
+    place = f"{unread_prefix(ref)}{digest(topic)}/{saved['n']:019d}-{version}"
+    return record(place, fields, KEEP_S, ref)._replace(version=version)
+
+
+def _warn(workflow: RunState, keys: Sequence[str]) -> None:
+    job, topics = workflow.run.job, Counter(_topic(workflow, key) for key in keys)
+    ref = public_id(active_shard.get(), workflow.context.ref)
+    _log.warning(
+        "%s: job %d (%s): job.changed has dropped messages that the job had received, which its "
+        "timeline shows: %s; if they are needed, roll back before more jobs end without theirs",
+        *(workflow.run.route.executor.label, job.id, ref),
+        ", ".join(f"{count} on topic {topic!r}" for topic, count in topics.items()),
+        extra=job_event("workflow.dropped_messages", job, count=len(keys)),
+    )
