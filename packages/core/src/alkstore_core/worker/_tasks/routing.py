@@ -66,7 +66,8 @@ class Routing:
             if task_name in self.tasks and queue in self.named:
                 raise ValueError(
                     f"{name!r} names both a task or handler, and the jobs of task "
-                    f"{task_name!r} in queue {queue!r}; rename one of them"
+                    f"{task_name!r} in queue {queue!r}; rename one of them, "
+                    "the newer one, because existing jobs keep the name"
                 )
         # If a task is served from any named queue, it is served from the first of these.
         queues = [queue for queue in self.named if queue not in self.excluded]

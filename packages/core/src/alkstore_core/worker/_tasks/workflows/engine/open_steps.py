@@ -78,5 +78,6 @@ class OpenSteps:
 def _failure(value: StoredRecord | RecordWrite, problem: str) -> Fail:
     return Fail(
         f"step {json.loads(value.value)['name']!r}: it returned with a transaction still open, and "
-        f"{problem}; a redrive repeats the step; commit in the step, or use job.transaction"
+        f"{problem}; a redrive repeats the step; commit in the step, or use "
+        "job.transaction with its name"
     )

@@ -8,6 +8,7 @@ import math
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from alkstore_core._attempts.exceptions import Suspended
+from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.current import tick
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
@@ -89,7 +90,8 @@ class LenientCheckpoint(Checkpoint):
         if not self.workflow.is_unordered and any(each.live_timeouts() for each in branches):
             self.fail(
                 "it is inside an asyncio timeout, which cannot outlast a wait; use "
-                "job.wait_for(timeout=...), or job.race with job.sleep"
+                "job.wait_for(timeout=...), or job.race with job.sleep; "
+                f"{MOVED_STEPS}"
             )
 
     def reject_overlap(self, branch: Branch) -> None:
@@ -97,5 +99,6 @@ class LenientCheckpoint(Checkpoint):
         if branch.live_timeouts():
             self.fail(
                 "it is inside an asyncio timeout, which a later run would not repeat; use "
-                "job.using(timeout=...), or job.race with job.sleep"
+                "job.using(timeout=...), or job.race with job.sleep; "
+                f"{MOVED_STEPS}"
             )

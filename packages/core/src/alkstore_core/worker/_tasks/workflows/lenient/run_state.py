@@ -14,6 +14,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._store.records import record
 from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import ORDER_PART, PACED_PART, STALLS_PART, VOID_PART
+from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import FORMAT
 from alkstore_core.worker._tasks.workflows.engine.run_state import PARTS
 from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
@@ -100,8 +101,8 @@ class LenientState(Workflow):
             self.deferred[key] = record(key, None, self.task.status_ttl, self.context.ref)
             _log.warning(
                 "%s: job %d has taken another path after a step raced an await outside steps, so "
-                "it now replays that race at its original speed; use job.race",
-                *(self.run.route.executor.label, self.run.job.id),
+                "it now replays that race at its original speed; use job.race; %s",
+                *(self.run.route.executor.label, self.run.job.id, MOVED_STEPS),
                 extra=job_event("branch.paced", self.run.job),
             )
         self.end(Snooze(0))

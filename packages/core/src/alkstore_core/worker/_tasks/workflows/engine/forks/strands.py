@@ -11,6 +11,7 @@ import time
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.current import tick
 from alkstore_core.worker._tasks.workflows.engine.forks.batching import MAX_LENGTH, Batcher
 from alkstore_core.worker._tasks.workflows.engine.forks.replay import Moment, Replay
@@ -26,7 +27,9 @@ if TYPE_CHECKING:
 FORKS: Final = frozenset({"map", "parallel", "race"})
 CALLS: Final = frozenset({"step", "transaction", "branch"})
 """The kinds of checkpoints that call a function. Only `lenient/` saves a whole `branch`."""
-CANCELLED: Final = "was cancelled through asyncio; use job.race or job.using(timeout=...)"
+CANCELLED: Final = (
+    f"was cancelled through asyncio; use job.race or job.using(timeout=...); {MOVED_STEPS}"
+)
 
 
 class State(enum.Enum):

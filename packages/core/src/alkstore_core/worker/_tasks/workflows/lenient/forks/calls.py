@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core._codec.quoted_classes import ignoring_quoted
 from alkstore_core.errors import CodecError
 from alkstore_core.worker._tasks.workflows.engine import values
+from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.forks import items
 from alkstore_core.worker._tasks.workflows.engine.forks.joining import join
 from alkstore_core.worker._tasks.workflows.lenient.arguments import fingerprint
@@ -72,7 +73,7 @@ def _check_functions(
     if len(saved) != len(given):
         point.mismatch(
             f"it had {len(saved)} functions in an earlier run, and now has {len(given)}; for a "
-            "list that can change, use job.map"
+            f"list that can change, use job.map; {MOVED_STEPS}"
         )
     if saved == given or saved == [ignoring_quoted(fingerprint, each) for each in functions]:
         return
@@ -82,5 +83,5 @@ def _check_functions(
     if is_batch or sorted(saved) == sorted(given):
         point.mismatch(
             "its functions have another order or other arguments than in an earlier run; for a "
-            "list that can change, use job.map"
+            f"list that can change, use job.map; {MOVED_STEPS}"
         )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NoReturn
 
+from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.forks.replay import Replay
 
 if TYPE_CHECKING:
@@ -66,5 +67,5 @@ def _call_of(name: str, fields: dict[str, Any]) -> tuple[str, ...]:
 def _reject_move(point: Checkpoint, other: str) -> NoReturn:
     point.fail(
         f"an earlier run made this call in another branch, as {other!r}; keep the functions of "
-        "job.parallel in one order, and let job.map hand out the items"
+        f"job.parallel in one order, and let job.map hand out the items; {MOVED_STEPS}"
     )
