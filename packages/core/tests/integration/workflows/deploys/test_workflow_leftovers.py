@@ -12,6 +12,7 @@ from waiting import until
 
 from alkstore_core import Fail
 from alkstore_core._job_records.clean_ups import clean_up_key
+from alkstore_core._state.flows.unread import KEEP_S, unread_prefix
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 
@@ -166,9 +167,12 @@ def chain(site, name, own="refund"):
 
 
 @on_memory
-async def test_renamed_clean_up_leaves_no_gap(site, caplog):
+@pytest.mark.parametrize("is_dropped", [False, True])
+async def test_renamed_clean_up_leaves_no_gap(site, caplog, is_dropped):
     """The job need not decide on the old name for its successor."""
     await site.start(chain(site, "a"))
+    if is_dropped:
+        await site.redeploy(chain(site, "b"))
     await site.ref.signal("go")
     await site.redeploy(chain(site, "b"))
     assert not logged(caplog, "clean_up_gap")
@@ -227,6 +231,38 @@ async def test_resumed_branch_stores_no_older_value(site):
     async with running(site.app):
         await until(lambda: len(seen) == 2)
     assert seen[1] == 20
+
+
+@on_memory
+async def test_other_task_with_the_same_arguments_is_no_rename(site):
+    """Both have no arguments."""
+
+    def release(name):
+        async def body(job):
+            job.on_cancel(getattr(site, name).bind(), name=name)
+            await job.wait_for("never")
+
+        return body
+
+    await site.start(release("flow"))
+    await site.redeploy(release("parent"))
+    assert [each.name for each in await shown(site, "leftover")] == ["clean-up flow"]
+
+
+@on_memory
+async def test_inherited_clean_up_holds_no_new_one_back(site):
+    """The successor fails before its first checkpoint."""
+
+    async def body(job):
+        if job.id == site.ref.id:
+            return await chain(site, "a")(job)
+        job.on_cancel(site.child.bind("release"), name="b")
+        raise Fail
+
+    await site.start(body)
+    await site.go()
+    await Fleet(site.store).redrive_matching(all=True)
+    assert await cancel(site) == ["on_dead", "refund", "release"]
 
 
 def receiving(count, *declared, branched=False):
@@ -382,3 +418,28 @@ async def test_inserted_step_of_a_branch_has_its_clean_up(site, store):
     is_deployed = True
     await site.redeploy(body)
     assert seen == [True]
+
+
+@on_memory
+async def test_interrupted_replay_drops_nothing(site, caplog):
+    """A new step goes before the fork, one branch returns, and the other has a new wait."""
+
+    async def body(job):
+        job.changed("fork", "go", "*new")
+        await job.step("new", int)
+        await job.parallel("fork", lambda: job.wait_for("new"), lambda: job.step("new", int))
+
+    await receive_three(site, branched=True)
+    assert (await site.redeploy(body)).last_error is None
+    assert not logged(caplog, "dropped_messages")
+
+
+@on_memory
+async def test_dropped_messages_last_from_the_end_of_the_job(site, store, clock):
+    """The job may wait for longer than they are kept."""
+    await receive_three(site)
+    await site.redeploy(receiving(2, "a*"))
+    clock.advance(KEEP_S - 60)
+    await site.go()
+    (copy,) = await Records(store).read_all(unread_prefix(site.ref.id))
+    assert copy.expires_at - copy.read_at > KEEP_S / 2
