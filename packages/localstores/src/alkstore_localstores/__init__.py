@@ -1,10 +1,10 @@
 """Local stores: a key-value store and a queue in SQLite-compatible files."""
 
 import sys as _sys
-from importlib.metadata import version as _version
 from importlib.util import find_spec as _find_spec
 from typing import TYPE_CHECKING as _CHECKED
 
+from alkstore_core.support.versions import package_version as _version
 from alkstore_localstores._kv.store import KvEntry, KvPage, LocalKv
 from alkstore_localstores._queue.interface import Queue
 from alkstore_localstores._queue.local import LocalQueue

@@ -18,9 +18,9 @@ __all__ = ["MemDatabase", "MemStore", "engine_from_url"]
 
 def __getattr__(name: str) -> Any:
     if name == "__version__":
-        from importlib.metadata import version  # noqa: PLC0415 - as below
+        from alkstore_core.support.versions import package_version  # noqa: PLC0415 - as below
 
-        value: Any = version("alkstore-mem")
+        value: Any = package_version("alkstore-mem")
     elif name in __all__:
         from alkstore_mem import _database, store  # noqa: PLC0415 - see above
 

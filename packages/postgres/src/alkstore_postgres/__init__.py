@@ -1,7 +1,6 @@
 """alkstore on Postgres: many hosts, one database."""
 
-from importlib.metadata import version as _version
-
+from alkstore_core.support.versions import package_version as _version
 from alkstore_postgres.opts import PostgresOpts
 from alkstore_postgres.store import PostgresStore, engine_from_url
 

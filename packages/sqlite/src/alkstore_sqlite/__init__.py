@@ -1,7 +1,6 @@
 """alkstore on SQLite: one host, one file."""
 
-from importlib.metadata import version as _version
-
+from alkstore_core.support.versions import package_version as _version
 from alkstore_sqlite._prepare import prepare_engine
 from alkstore_sqlite.migrations import leave_out
 from alkstore_sqlite.opts import SqliteOpts

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from importlib.metadata import version
 from typing import Any, Final
 
+from alkstore_core.support.versions import package_version
 from alkstore_localstores._queue.messages import BATCH_LIMIT, RENEW_SECONDS
 from alkstore_localstores._queue.protocol import BODY_LIMIT
 from alkstore_localstores.errors import MEANINGS
@@ -18,7 +18,7 @@ def document() -> dict[str, Any]:
         "openapi": "3.1.0",
         "info": {
             "title": "Local queues",
-            "version": version("alkstore-localstores"),
+            "version": package_version("alkstore-localstores"),
             "description": (
                 "Access the queues of one state directory through its queue server. If a "
                 "request or its response is interrupted, the operation may still have taken "
