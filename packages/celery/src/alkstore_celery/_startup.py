@@ -15,7 +15,7 @@ from alkstore_celery._database import SCHEME, Database
 from alkstore_celery._ignored_limits import IgnoredLimitsStep
 from alkstore_celery._outages import note_consumer, watch_shutdown
 from alkstore_core import AlkstoreError, open_store
-from alkstore_core.extensions import shown_url
+from alkstore_core.extensions import enable_loggers, shown_url
 
 
 class _RejectPrivateDatabase(bootsteps.Step):
@@ -27,6 +27,10 @@ class _RejectPrivateDatabase(bootsteps.Step):
                 "a Celery worker cannot read from Django's in-memory test database; put that "
                 "database in a file with DATABASES[...]['TEST'] = {'NAME': 'test.sqlite3'}"
             )
+
+
+def _enable_loggers(**_: object) -> None:
+    enable_loggers()
 
 
 def prepare_worker(sender: Any, **_: object) -> None:
@@ -44,6 +48,9 @@ def prepare_worker(sender: Any, **_: object) -> None:
     databases = _databases(conf.broker_read_url, conf.broker_write_url, conf.result_backend)
     watch_shutdown(sender)
     signals.worker_ready.connect(note_consumer)
+    # These follow the application's receivers, which may configure logging.
+    signals.worker_process_init.connect(_enable_loggers)
+    signals.worker_ready.connect(_enable_loggers)
     # A pool's process exits without running `atexit` functions.
     signals.worker_process_shutdown.connect(flush_all)
     if any(each.is_private for each in databases):

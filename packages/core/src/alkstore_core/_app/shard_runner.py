@@ -14,7 +14,7 @@ from alkstore_core._process.timers import Retrier
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.stop import StopToken
-from alkstore_core.support.logs import event
+from alkstore_core.support.logs import enable_loggers, event
 from alkstore_core.support.outages import OutageLog, Outages, outages_of
 from alkstore_core.support.shards import MAIN, in_shard
 from alkstore_core.tasks._stores.stores import is_local
@@ -66,6 +66,7 @@ class ShardRunner(Runner):
 
     async def run(self, stop: StopToken | None = None, *, abort: StopToken | None = None) -> None:
         """Run until `stop`, then shut down gracefully."""
+        enable_loggers()
         stop, store = stop or StopToken(), self._store
         with in_shard(self.name):
             try:

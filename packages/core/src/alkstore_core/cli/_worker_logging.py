@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_core.cli._render.escaping import EscapingFormatter
 from alkstore_core.support.log_handlers import handlers_of
-from alkstore_core.support.logs import is_own
+from alkstore_core.support.logs import enable_loggers, is_own
 from alkstore_core.tasks._running.log_fields import JobLogFilter, job_log_fields
 
 if TYPE_CHECKING:
@@ -28,11 +28,7 @@ class _JobFormatter(EscapingFormatter):
 
 def configure_logging(level: str, *, supervised: bool) -> None:
     """Log to stderr unless the root logger has a handler. Call it after importing the App."""
-    # By default, `dictConfig` and Django's LOGGING disable all existing loggers. That includes the
-    # worker's, which are created before the application is imported, so enable them again.
-    for name, logger in list(logging.root.manager.loggerDict.items()):
-        if name.startswith("alkstore_") and isinstance(logger, logging.Logger):
-            logger.disabled = False
+    enable_loggers()
     console = logging.StreamHandler()
     console.addFilter(lambda record: not _prints(record, set(handlers_of(record.name)) - {console}))
     process = "[%(process)d] " if supervised else ""

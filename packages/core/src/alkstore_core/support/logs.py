@@ -32,6 +32,17 @@ def is_own(name: object) -> bool:
     return str(name).partition(".")[0] in _PACKAGES
 
 
+def enable_loggers() -> None:
+    """Enable alkstore's loggers for a worker that starts. Their levels and filters stay.
+
+    By default, `dictConfig` and `fileConfig` disable all existing loggers, so that a job would die
+    without a log line.
+    """
+    for name, logger in logging.root.manager.loggerDict.copy().items():
+        if name.startswith(("alkstore_", "alkstore.")) and isinstance(logger, logging.Logger):
+            logger.disabled = False
+
+
 def event(name: str, **fields: Any) -> dict[str, Any]:
     """Return the `extra` of a log record with an event name and fields."""
     if (shard := active_shard.get()) is not None:

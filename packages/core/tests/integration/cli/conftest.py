@@ -19,7 +19,7 @@ from alkstore_core.sync import SyncStore
 from alkstore_sqlite import SqliteStore
 
 MAIN = "from alkstore_core.cli import main; main()"
-COMMAND = [sys.executable, "-u", "-c", MAIN]
+COMMAND = [sys.executable, "-c", MAIN]
 
 
 @pytest.fixture
@@ -89,6 +89,7 @@ def start(path, tmp_path, compiled):
     # Tox tells its children how wide its own terminal is.
     for name in ("COLUMNS", "LINES"):
         environment.pop(name, None)
+    environment.pop("PYTHONUNBUFFERED", None)
     started = []
 
     def start(*arguments, **options):

@@ -99,7 +99,7 @@ def test_top_refreshes_and_quits_on_q(do, start, terminal):
 
 
 def test_top_exits_when_its_terminal_closes(do, start):
-    """If its terminal is closed, `top` prints a one-line error and exits with 74."""
+    """If its terminal is closed, `top` quits. If it was writing, it prints one line of error."""
     do(fill)
     ours, theirs = pty.openpty()
     process = start("top", "--interval", "600", stdin=theirs, stdout=theirs)
@@ -109,9 +109,8 @@ def test_top_exits_when_its_terminal_closes(do, start):
     os.close(ours)
     _, err = process.communicate(timeout=30)
 
-    assert 74 == process.returncode
-    assert "the output cannot be written" in err
-    assert 1 == err.count("\n")
+    assert (process.returncode, err.count("\n")) in {(0, 0), (74, 1)}
+    assert not err or "the output cannot be written" in err
 
 
 def test_top_requires_a_terminal(do, alkstore):

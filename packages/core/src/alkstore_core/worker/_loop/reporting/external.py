@@ -27,7 +27,7 @@ from alkstore_core._state.statistics.setbacks import KEEP_S, first_line
 from alkstore_core._store.records import OptionalRecords, record
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.headers import is_ref
-from alkstore_core.support.logs import event
+from alkstore_core.support.logs import enable_loggers, event
 from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 from alkstore_core.support.stored_names import ACKED_HEADER, ERROR_PART, LAST_ERROR_PART, REF_HEADER
@@ -156,6 +156,7 @@ class ExternalWorker:
 
     async def run(self) -> None:
         """Report until cancelled, and then store the last changes. Failed writes are retried."""
+        enable_loggers()
         text = "cannot report jobs, retrying: %s"
         report = OutageLog(outages_of(self._store), _log, event("fleet.refused"), text)
         retrier = Retrier(report, errors=Exception, fatal=(Closed,))
