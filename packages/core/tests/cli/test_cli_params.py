@@ -79,12 +79,12 @@ def test_a_duration_given_as_a_past_time_means_that_long_ago():
     assert 2_000_000 - 604_800 == PastMoment().convert("7d", None, None).at(2_000_000)
     assert 0 == PastMoment().convert("0", None, None).at(2_000_000)
     with pytest.raises(click.BadParameter, match=r"Unix seconds.*, or 7d for seven days ago"):
-        PastMoment().convert("yesterday", None, None)
+        PastMoment().convert("someday", None, None)
 
 
-@pytest.mark.parametrize("text", ["yesterday", "2026-13-01", "-5", "7d"])
+@pytest.mark.parametrize("text", ["someday", "2026-13-01", "-5", "7d"])
 def test_invalid_times_are_usage_errors(text):
-    """An invalid point in time on the command line, such as `yesterday`, raises click's
+    """An invalid point in time on the command line, such as `someday`, raises click's
     `BadParameter`. The error message names the accepted formats.
     """
     with pytest.raises(click.BadParameter, match="Unix seconds"):

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import re
+from typing import TYPE_CHECKING, Final
 
 import click
 
@@ -17,11 +18,20 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._reading import is_selected
 from alkstore_core.headers import is_ref
+from alkstore_core.support.shards import split_id
 
 if TYPE_CHECKING:
     from alkstore_core import Store
     from alkstore_core._state.selection import Selection
     from alkstore_core.fleet import JobDetails
+
+_CUT_REF: Final = re.compile(
+    r"""(?ix)
+    (?: (?!.{8}-.{4}-) (?:\w[\w.-]*-)? [0-9a-f]{4,31}  # With or without a shard's name.
+      | [0-9a-f]{8}-[0-9a-f-]{,26}                     # A UUID.
+    ) (?:…|\.{3})?
+    """
+)
 
 queue_option = click.option(
     "--queue", metavar="NAME", help="Find JOB only in this task or named queue."
@@ -33,9 +43,27 @@ def job_id(text: str) -> int | str:
 
     An ID can have a shard name as its prefix, which then selects the command's database.
     """
+    text = _normalized(text.strip())
     if (ctx := click.get_current_context(silent=True)) is not None:
         ctx.meta.setdefault(JOB_IDS, []).append(text)
-    return text if is_ref(stored_ref(text)) else I64.convert(text, None, None)
+    if is_ref(stored_ref(text)):
+        return text
+    try:
+        return I64.convert(text, None, None)
+    except click.BadParameter:
+        if text.isdigit() or not _CUT_REF.fullmatch(text):
+            raise
+    raise click.BadParameter(
+        f"{text!r} looks like a ref that is cut short; pass all of its 32 hexadecimal digits"
+    )
+
+
+def _normalized(text: str) -> str:
+    """Return a ref in lower case, except for its shard's name. Return other text as it is."""
+    if not is_ref(stored_ref(text.lower())):
+        return text
+    length = len(split_id(text.lower())[0] or "")
+    return text[:length] + text[length:].lower()
 
 
 async def find_ref(store: Store, queue: str | None, given: int | str) -> str:

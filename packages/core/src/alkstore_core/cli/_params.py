@@ -18,7 +18,7 @@ from alkstore_core.cli._target import TARGET, choose
 from alkstore_core.support.durations import parse_duration, whole_seconds
 from alkstore_core.support.platforms import EXAMPLE_JSON
 from alkstore_core.support.quoting import quoted
-from alkstore_core.support.times import datetime_of, parse_past_time, parse_time
+from alkstore_core.support.times import datetime_of, parse_past_time, parse_typed_time
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -149,7 +149,7 @@ class Moment(IntParam):
         """Return the time in Unix seconds, rounded up so that a job never starts early."""
         if isinstance(value, int):
             return value
-        moment = _parsed(parse_time, value, param, ctx)
+        moment = _parsed(parse_typed_time, value, param, ctx)
         return math.ceil(moment.timestamp() if isinstance(moment, datetime) else moment)
 
 

@@ -6,6 +6,7 @@ Each plan fixes its offsets, so that carrying it out does no more than its quest
 from __future__ import annotations
 
 import contextlib
+from datetime import datetime
 from typing import TYPE_CHECKING, Literal
 
 from alkstore_core._display.formatting import age, some
@@ -16,8 +17,6 @@ from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.integers import I64_MAX
 
 if TYPE_CHECKING:
-    from datetime import datetime
-
     from alkstore_core._state.consumer_details import ConsumerDetails
     from alkstore_core.fleet._streams_api import ConsumerMove
     from alkstore_core.store import Store
@@ -38,6 +37,14 @@ async def skip_question(store: Store, stream: str, name: str, offset: int) -> st
         return None
     await actions.check_blocking(session, keys, saved, offset)
     return f"Skip 1 event, at offset {offset}, so that {keys} goes on without it?"
+
+
+async def future_warning(store: Store, target: object) -> str | None:
+    """Return a warning if the target of a trim or move is a future time, as with a wrong year."""
+    if not isinstance(target, datetime) or int(target.timestamp()) <= await store.now():
+        return None
+    moment = target.isoformat(" ", "seconds")
+    return f"{moment} is in the future, so every stored event is older than that."
 
 
 async def plan_move(

@@ -131,8 +131,19 @@ def _fields(clock: str | None) -> list[int]:
     return [*map(int, re.findall(r"\d\d?", clock or "")), 0, 0, 0][:3]
 
 
+def parse_typed_time(text: str) -> float | datetime:
+    """Read a time as `parse_time` does, with `today` or `yesterday` in place of its date in UTC.
+
+    The words abbreviate what a person would type, so they follow the calendar of this machine.
+    """
+    if found := re.match(r"\s*(today|yesterday)(?=,?\s|$)", lowered := text.lower()):
+        day = datetime.now(UTC).date() - timedelta(days=1 if found[1] == "yesterday" else 0)
+        text = f"{day}{lowered[found.end() :]}"
+    return parse_time(text)
+
+
 def parse_past_time(text: str) -> float | datetime | timedelta:
-    """Read a time as `parse_time` does, or a `timedelta` before now from `7d`, `7d ago` or `now`.
+    """Read a time like `parse_typed_time`, or a `timedelta` before now: `7d`, `7d ago` or `now`.
 
     Raises:
         ValueError: As for `parse_time`.
@@ -147,7 +158,7 @@ def parse_past_time(text: str) -> float | datetime | timedelta:
     if re.match(r"(?i)-?(P\d|[\d.,]+ ?[a-z])", ago) and not re.search(r"\d{4}", ago):
         parse_duration(ago)  # It has no year, so report why it is not a duration.
     try:
-        return parse_time(text)
+        return parse_typed_time(text)
     except ValueError as error:
         raise ValueError(f"{error}, or 7d for seven days ago") from None
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._display.states import SYNONYMS
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet import JobFilter
-from alkstore_core.support.times import parse_time
+from alkstore_core.support.times import parse_typed_time
 from alkstore_core.web import _params as reading
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ def asked_fields(query: QueryParams) -> Form:
 def absolute_time(text: str) -> float | None:
     """Return `since` or `until` in Unix seconds, or `None` if it is a duration or invalid."""
     with contextlib.suppress(ValueError):
-        at = parse_time(text)
+        at = parse_typed_time(text)
         return at.timestamp() if isinstance(at, datetime) else at
     return None
 

@@ -10,6 +10,7 @@ from cli_rig import EVIL
 from alkstore_core import App, DatabaseError
 from alkstore_core._store.records import Records, record
 from alkstore_core.cli._commands import logs as command
+from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.web import status_app
 from alkstore_mem.testing import drain
 
@@ -194,3 +195,19 @@ def test_a_job_without_a_log_is_told_from_an_unknown_one(do, alkstore):
         done = alkstore("logs", *arguments)
         assert (done.exit_code, done.stdout) == (1, "")
         assert message in done.stderr
+
+
+@pytest.mark.parametrize("keep_logs", [False, True])
+def test_keep_logs_is_advised_only_if_it_is_not_set(do, alkstore, keep_logs):
+    """Otherwise the logger's level is the likely cause of an empty log."""
+
+    async def prepare(store):
+        app, ref = await enqueue(store, keep_finished=60, keep_logs=keep_logs, queue="mail")
+        await publish_options(Records(store), app._tasks.values())
+        await drain(app)
+        return ref
+
+    done = alkstore("logs", do(prepare))
+
+    assert done.exit_code == 1
+    assert ("level" in done.stderr, "keep_logs" in done.stderr) == (keep_logs, not keep_logs)

@@ -73,12 +73,12 @@ async def unread(desk):
 async def test_the_commands_show_and_skip_a_blocking_event(desk, cli):
     """The listing has the traceback as text and the command that skips, which asks first."""
     first, bad, _ = await desk.publish(1, 2, 3)
-    desk.errors[2] = ValueError("\x1b[2J no total")
+    desk.errors[2] = ValueError("\x1b[2J no total\nforged")
     async with desk.running():
         await desk.reaches(state="failing")
         listing = await cli("stream", "consumers")
         assert re.search(rf"orders +ledger +{first} +2 +failing +2h", listing)
-        assert "ValueError: \\x1b[2J no total" in listing
+        assert "ValueError: \\x1b[2J no total\n  forged" in listing
         assert f"alkstore stream skip orders ledger {bad}" in listing
         (row,) = (await cli("stream", "consumers", "orders", "--json"))["consumers"]
         assert (first, 2, bad) == (row["offset"], row["lag"], row["failure"]["offset"])
@@ -202,6 +202,15 @@ async def test_the_page_moves_a_paused_consumer(desk, page, clock, query, left):
         ).status_code
         await page.post(**form(shown, "resume-consumer"))
         await desk.has_handled(1, 2, 3, *left)
+
+
+@pytest.mark.parametrize("route", ["/trim?age=", "/move-consumer?consumer=ledger&to=time&time="])
+async def test_the_page_names_a_future_time(desk, page, route):
+    """A wrong year would select every event. The present is not the future."""
+    await desk.stream.save_offset("ledger", *await desk.publish(1))
+
+    assert "is in the future" in text(await page.get(f"{route}2999-01-01&stream=orders"))
+    assert "is in the future" not in text(await page.get(f"{route}now&stream=orders"))
 
 
 async def test_the_page_removes_a_consumer_and_trims(desk, page, clock):

@@ -12,7 +12,7 @@ from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import OFFSET, PastMoment, json_option, url_option, yes_option
 from alkstore_core.cli._prompts import ask, mention_absence
-from alkstore_core.cli._render.escaping import lines, shown
+from alkstore_core.cli._render.escaping import indented, shown
 from alkstore_core.cli._render.numbers import age, count, some, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
@@ -182,7 +182,7 @@ def _print_failure(consumer: ConsumerDetails, now: int) -> None:
             f"{age(max(now - failure.since, 0))}:"
         )
         command = f"stream skip {operands(consumer.stream, consumer.name)} {failure.offset}"
-        click.echo(f"\n{shown(heading)}\n{lines(failure.traceback.rstrip())}")
+        click.echo(f"\n{shown(heading)}\n{indented(failure.traceback.rstrip())}")
         click.echo(f"To skip it: {shown(suggested(command))}")
 
 
@@ -224,6 +224,8 @@ async def _move(
 ) -> None:
     async with opened(url) as store:
         target = to if isinstance(to, (str, int)) else to.as_datetime(await store.now())
+        if warning := await plans.future_warning(store, target):
+            say(warning)
         plan, question = await plans.plan_move(store, stream, name, target, PAUSE_WAIT_S)
         ask(shown(question), yes=yes)
         done = await Fleet(store).move_consumer(stream, name, plan.offset, previous=plan.previous)

@@ -30,7 +30,7 @@ from alkstore_core.cli._params import (
     url_option,
 )
 from alkstore_core.cli._prompts import mention_absence, mention_failures
-from alkstore_core.cli._render.escaping import lines, payload_line, payload_text, shown
+from alkstore_core.cli._render.escaping import indented, lines, payload_line, payload_text, shown
 from alkstore_core.cli._render.job_logs import stack_lines
 from alkstore_core.cli._render.json_fields import job_fields
 from alkstore_core.cli._render.numbers import iso_time, until
@@ -297,7 +297,7 @@ def _show_job(
         say(f"not shown in branches: {hidden}; use --json to see all")
     for error in status.errors:
         show(Text(f"attempt {error.attempt} failed at {iso_time(int(error.at))}", style="dim"))
-        show(Text(lines(error.traceback.rstrip())))
+        show(Text(indented(error.traceback.rstrip())))
 
 
 def _show_position(sample: Sample | None, now: int) -> None:

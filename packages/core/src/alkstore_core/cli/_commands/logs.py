@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from typing import TYPE_CHECKING, Final
 
 import click
 
 from alkstore_core import DatabaseError
 from alkstore_core._display.job_logs import shown_runs
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import Records, segment
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import about_chain, find_ref, job_id, queue_option
 from alkstore_core.cli._open_store import opened, run, selected
@@ -20,6 +21,8 @@ from alkstore_core.cli._shutdown import run_until_stopped
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._search import find_kept
+from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.stored_names import OPTIONS_PREFIX
 
 if TYPE_CHECKING:
     from alkstore_core import Store
@@ -28,8 +31,6 @@ if TYPE_CHECKING:
 POLL_S: Final = 1.0
 LAST_POLLS: Final = 5
 """How often to look for the end of a log, which can be stored after the end of its job."""
-
-_NEEDS: Final = "lines are stored only for tasks with keep_logs=True, and a crash can lose them"
 
 
 @click.command(short_help="Print a job's log.")
@@ -64,16 +65,29 @@ async def _print(
         printer.print(runs)
         if follow and is_live:
             if not runs:
-                say(f"waiting for the log of job {job}; {_NEEDS}")
+                say(f"waiting for the log of job {job}; {await _why_empty(store, ref)}")
             await _follow(store, ref, printer)
         if found := await Records(store).locate_job(ref):
             error = f"; its last error: {shown(found.last_error)}" if found.last_error else ""
             say(f"job {job} is {found.standing(await store.now())}{error}")
         if not printer.last_number:
             yet = " yet" if is_live and not follow else ""
-            raise Refused(f"job {job} has no log{yet}; {_NEEDS}")
+            raise Refused(f"job {job} has no log{yet}; {await _why_empty(store, ref)}")
         if follow:
             say(f"job {job} has ended{await about_chain(store, ref)}")
+
+
+async def _why_empty(store: Store, ref: str) -> str:
+    """Explain an empty log. Advise `keep_logs` only if the task's workers have not declared it."""
+    if details := await Fleet(store).task_job(ref):
+        task = split_task_queue(details.queue)[0]
+        declared = await Records(store).get(OPTIONS_PREFIX + segment(task))
+        if declared and json.loads(declared.value).get("keep_logs"):
+            return (
+                "its task keeps the lines of INFO and above that their logger's level lets "
+                "through, so check that level and --log-level; a crash can also lose lines"
+            )
+    return "lines are stored only for tasks with keep_logs=True, and a crash can lose them"
 
 
 async def _find(store: Store, queue: str | None, job: int | str) -> str:

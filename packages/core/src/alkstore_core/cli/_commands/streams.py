@@ -11,6 +11,7 @@ import click
 from alkstore_core import DatabaseError
 from alkstore_core._runtime.checkpoint import Checkpoint
 from alkstore_core.cli._commands.consumers import COMMANDS
+from alkstore_core.cli._errors import say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
     OFFSET,
@@ -28,7 +29,7 @@ from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._shutdown import run_until_stopped
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._stream_plans import carry_out_trim, trim_question
+from alkstore_core.fleet._stream_plans import carry_out_trim, future_warning, trim_question
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -207,6 +208,8 @@ async def _trim(
             await mention_absence(store, "stream", name)
         if older_than is not None:
             cutoff = older_than.as_datetime(await store.now())
+            if warning := await future_warning(store, cutoff):
+                say(warning)
             found = await Fleet(store).trim_stream(
                 name, older_than=cutoff, keep_unread=keep_unread, dry_run=True
             )

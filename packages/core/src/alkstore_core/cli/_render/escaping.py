@@ -38,6 +38,11 @@ def lines(text: str) -> str:
     return "\n".join(map(shown, text.split("\n")))
 
 
+def indented(text: str) -> str:
+    """Escape text like `lines`, and indent its later lines so that none can pass for our output."""
+    return lines(text).replace("\n", "\n  ")
+
+
 class EscapingFormatter(logging.Formatter):
     """Escapes a log record's message and traceback like `lines`.
 
@@ -50,7 +55,7 @@ class EscapingFormatter(logging.Formatter):
         if record.exc_info and not record.exc_text and (error := record.exc_info[1]) is not None:
             record = copy.copy(record)
             record.exc_text = trimmed_traceback(error).removesuffix("\n")
-        return lines(super().format(record)).replace("\n", "\n  ")
+        return indented(super().format(record))
 
 
 def payload_line(data: bytes, most: int = 200) -> str:

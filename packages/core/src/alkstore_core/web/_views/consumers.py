@@ -104,6 +104,8 @@ class ConsumerPages:
             case _:
                 raise HTTPException(400, "Choose where to move the consumer.")
         move, question = await plans.plan_move(self._store, *_names(request), to, PAUSE_WAIT_S)
+        if warning := await plans.future_warning(self._store, to):
+            question = f"{warning} {question}"
         label, fixed = f"Move and {plans.move_effect(move)}", {"previous": move.previous}
         return await self._ask(
             request, visit, question, label, "move-consumer", offset=move.offset, **fixed
@@ -137,6 +139,8 @@ class ConsumerPages:
         )
         if (question := await plans.trim_question(self._store, stream, trim.horizon)) is None:
             return self._report_trim(stream, 0)
+        if warning := await plans.future_warning(self._store, cutoff):
+            question = f"{warning} {question}"
         fixed = {"horizon": trim.horizon, "unread": None if keep else "delete"}
         return await self._ask(request, visit, question, "Delete events", "trim", **fixed)
 
