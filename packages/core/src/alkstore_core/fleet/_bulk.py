@@ -21,6 +21,7 @@ from alkstore_core._store.records import ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._cancelling_batches import BatchResult, cancel_waiting
+from alkstore_core.fleet._dead_messages import count_messages
 from alkstore_core.fleet._deleting import delete_dead, delete_finished
 from alkstore_core.fleet._matching import waiting_among
 from alkstore_core.fleet._picks import Pick
@@ -91,9 +92,11 @@ class Plan:
     """How many of the jobs to redrive are workflows that would only raise their failure again."""
     parents: int = 0
     """In a cancel of pending jobs, how many are workflows whose children it would stop too."""
+    unread: int = 0
+    """How many unread messages go with the dead jobs to delete."""
 
     @classmethod
-    async def read(
+    async def read(  # noqa: C901 - one branch for each action.
         cls,
         fleet: FleetAccess,
         action: Action,
@@ -110,7 +113,7 @@ class Plan:
         records, targets = fleet._records, dict[str | int, Target]()  # noqa: SLF001
         task = wanted.task and str(wanted.task)  # As a `ShortName`, it could match several tasks.
         search = Search(records, evolve(wanted, task=task, state=states), timeout, picks)
-        dead_ends = parents = 0
+        dead_ends = parents = unread = 0
         async for page in candidates(search, action, bound):
             chosen, jobs = list(page), [job for job in page.values() if job]
             if action == "run_now":
@@ -118,6 +121,8 @@ class Plan:
                 chosen = [target for target, why in reasons if why and why.can_run_now]
             elif action == "redrive":
                 dead_ends += len(await read_dead_ends(records, jobs))
+            elif action == "delete_dead":
+                unread += await count_messages(records.store, jobs)
             elif action == "cancel" and "running" not in states:
                 prefixes = [layout.fan_outs(target.ref) for target in page if target.ref]
                 found = await records.reader().scan_prefixes(prefixes, 1) if prefixes else ()
@@ -131,7 +136,7 @@ class Plan:
                 target = targets.pop(ref)
                 if action == "cancel":
                     targets[ref] = target._replace(is_descendant=True)
-        return cls(fleet, action, list(targets.values()), states, dead_ends, parents)
+        return cls(fleet, action, list(targets.values()), states, dead_ends, parents, unread)
 
     @property
     def count(self) -> int:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import logging
 from typing import TYPE_CHECKING, Any, Final, Unpack
 
 from attrs import evolve, fields_dict
@@ -16,6 +17,7 @@ from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._bulk import LIVE, Action, BulkResult, Plan
+from alkstore_core.fleet._dead_messages import messages_note
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.fleet._reasons import explain
@@ -24,6 +26,7 @@ from alkstore_core.fleet._search import TIMEOUT_S, Cursor, Found, Search, Search
 from alkstore_core.fleet._summaries import showable
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_i64
+from alkstore_core.support.logs import event
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.shards import public_id, split_id
 from alkstore_core.tasks._stores.directory import shard_of
@@ -37,6 +40,8 @@ if TYPE_CHECKING:
     from alkstore_core.queues import JobSource
 
 MAX_RESULTS: Final = 10_000
+
+_log = logging.getLogger("alkstore_core.worker.fleet")
 
 
 class FleetSearch(FleetAccess):
@@ -172,7 +177,7 @@ class FleetSearch(FleetAccess):
         job = await dead_job(self._store, await self._locate(queue, number), number, None)
         picks = [Pick.of(job)] if job else []
         plan = await Plan.read(self, "delete_dead", JobFilter(), picks=picks)
-        return bool((await plan.apply()).done)
+        return bool((await _apply(plan)).done)
 
     async def delete_dead_matching(
         self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
@@ -187,7 +192,7 @@ class FleetSearch(FleetAccess):
     async def _act(self, action: Action, wanted: JobFilter, *, every: bool) -> BulkResult:
         if wanted.is_empty and not every:
             raise InvalidArgument("pass a filter, or all=True to act on every job")
-        return await (await Plan.read(self, action, wanted)).apply()
+        return await _apply(await Plan.read(self, action, wanted))
 
     async def _completed(self, page: Sequence[Found]) -> list[JobSummary]:
         """Add the fields that cost too much to compute for every candidate."""
@@ -225,3 +230,14 @@ def _combined(where: JobFilter | None, filters: Filters) -> JobFilter:
     if unknown := filters.keys() - (known := fields_dict(JobFilter)):
         raise TypeError(f"there is no filter {min(unknown)!r}; use {', '.join(known)}")
     return evolve(where or JobFilter(), **filters)
+
+
+async def _apply(plan: Plan) -> BulkResult:
+    """Apply a plan for which no operator has seen a confirmation."""
+    if plan.unread:
+        _log.warning(
+            "deleting dead jobs of %s: %s",
+            *(", ".join(map(repr, plan.tasks)), messages_note(plan.unread)),
+            extra=event("workflow.messages_deleted", count=plan.unread),
+        )
+    return await plan.apply()

@@ -241,3 +241,18 @@ async def test_a_search_says_how_it_was_read(store, page):
         assert (heading in shown, "No jobs" in shown, "Dead 0" in shown) == (True, False, False)
     shown = await page.get("/jobs?since=2026-01-31&until=9999999999999")
     assert "since 2026-01-31 00:00:00 UTC" in shown
+
+
+async def test_deleting_counts_the_unread_messages(store, page):
+    """The page gives their number before a deletion, and after a purge."""
+    app = App(store)
+
+    @app.workflow(name="invoice")
+    async def invoice():
+        raise Fail("broken")
+
+    for topic in ("pay", "refund"):
+        await invoice.using(unique_key=7).bind().send(topic)
+    await drain(app, collect_errors=True)
+    assert "drops 2 unread messages" in await page.post("/confirm-delete?queue=invoice", id="1")
+    assert "dropped 2 unread" in await page.post("/purge?queue=invoice", age="all", sure="yes")

@@ -62,6 +62,16 @@ def unread_prefix(ref: str) -> str:
     return f"{UNREAD_PREFIX}{ref}/"
 
 
+async def is_set_aside(session: Session, version: str) -> bool:
+    """Return whether the message with this version is known to have left its inbox unread."""
+    return bool(await session.get_records((_receipt_key(version),)))
+
+
+def _receipt_key(version: str) -> str:
+    # A sender cannot find the copy, because it may not know which job of the chain was the last.
+    return f"{UNREAD_PREFIX}receipts/{version}"
+
+
 async def check_inboxes(records: Records, inboxes: Sequence[str], progress: Progress) -> set[str]:
     """Report the messages of jobs that have ended. Return the other jobs that have messages."""
     found = await records.reader().scan_prefixes([messages_prefix(each) for each in inboxes], 1)
@@ -224,5 +234,6 @@ async def _set_aside(
             value = f'{{"state": "{state}", {each.value[1:]}'
             copies.append(RecordWrite(key, value, each.version, KEEP_S, ref))
     if copies:
-        await session.put_records(copies)
+        receipts = [RecordWrite(_receipt_key(c.version), "null", c.version, KEEP_S) for c in copies]
+        await session.put_records([*copies, *receipts])
     return copies

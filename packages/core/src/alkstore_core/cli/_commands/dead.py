@@ -31,6 +31,7 @@ from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._render.progress import apply_with_progress
 from alkstore_core.fleet import Fleet, JobFilter
 from alkstore_core.fleet._bulk import Plan
+from alkstore_core.fleet._dead_messages import count_purged_messages, messages_note
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.integers import I64_MAX
 
@@ -258,6 +259,8 @@ async def _delete(
                 raise Refused(f"{name!r} has no dead job {each}, so nothing was deleted")
             picks.append(Pick.of(job))
         plan = await Plan.read(Fleet(store), "delete_dead", JobFilter(), picks=picks)
+        if plan.unread:
+            say(messages_note(plan.unread))
         ask(f"Permanently delete {some(plan.count, 'dead job')} of {name!r}?", yes=yes)
         deleted = (await apply_with_progress(plan)).done
     if as_json:
@@ -281,6 +284,8 @@ async def _purge(
         purged = 0
         if dead_now:
             await mention_failures(store, name, dead_now)
+            if unread := await count_purged_messages(source, before):
+                say(messages_note(unread))
             ask(_question(name, dead_now, before), yes=yes)
             purged = await source.purge_dead(before)
         else:

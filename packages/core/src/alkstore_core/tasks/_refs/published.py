@@ -13,6 +13,7 @@ from alkstore_core._codec.unset import restore_unset
 from alkstore_core._job_records.conversations import passed_key, published_key
 from alkstore_core._state.chains import find_for_task
 from alkstore_core._state.flows.layout import MAX_NAME
+from alkstore_core._state.flows.unread import is_set_aside
 from alkstore_core._state.status import read_queue, read_successors
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.headers import is_ref
@@ -143,6 +144,23 @@ class Lookup:
 
 class ReplyLookup(Lookup):
     """The wait of one `Call.ask`, whose message is already stored."""
+
+    version = ""
+    """The version of the message's record."""
+
+    async def read(self, records: Records) -> None:
+        try:
+            await super().read(records)
+        except ResultUnavailable:
+            if not await is_set_aside(records.reader(), self.version):
+                raise
+            error = ResultUnavailable(
+                f"the message was delivered, but job {self._ref!r} has ended without a reply; no "
+                "job has read the message or will, so it is safe to send it with one new "
+                "idempotency_key, which all its retries must use"
+            )
+            error.unread = True
+            raise error from None
 
     def _late(self) -> TimeoutError:
         return TimeoutError(

@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from alkstore_core.support.coroutines import run_blocking
-from alkstore_core.tasks._running.checkpoints import Checkpoints
+from alkstore_core.tasks._running.checkpoints import Checkpoints, checkpoint
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -30,6 +30,7 @@ class Conversing(Checkpoints):
     async def receive(
         self, topic: str, kind: Any = ..., /, timeout: When | None = None, *, close: bool = False
     ) -> Any: ...
+    @checkpoint
     async def receive(
         self, topic: str, kind: Any = Any, /, timeout: When | None = None, *, close: bool = False
     ) -> Any:

@@ -10,6 +10,7 @@ from alkstore_core._state.celery_messages import dead_job, redrive_job
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
+from alkstore_core.fleet._dead_messages import count_purged_messages
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
@@ -107,8 +108,10 @@ class Actions:
             raise HTTPException(400, "Nothing was deleted. Choose an age and confirm the deletion.")
         seconds = AGES[age]
         before = None if seconds is None else await self._store.now() - seconds
-        deleted = await (await source.select(self._store)).certain().purge_dead(before)
-        done = self._access.sign(f"deleted:{deleted}")
+        selection = (await source.select(self._store)).certain()
+        unread = await count_purged_messages(selection, before)
+        deleted = await selection.purge_dead(before)
+        done = self._access.sign(f"deleted:{deleted}:{unread}" if unread else f"deleted:{deleted}")
         return see_other(source.url("queue", state="dead", done=done))
 
 

@@ -1,0 +1,14 @@
+"""Fixtures for the mistakes that a process logs once for each place."""
+
+import pytest
+
+from alkstore_core.support import places
+
+
+@pytest.fixture
+def logged(caplog, monkeypatch):
+    """A function that returns the records of an event, in a process that has logged none yet."""
+    monkeypatch.setattr(places, "_reported", set())
+    return lambda name: [
+        each for each in caplog.records if getattr(each, "event_name", "") == f"alkstore.{name}"
+    ]

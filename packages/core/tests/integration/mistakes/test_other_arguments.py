@@ -1,0 +1,169 @@
+"""A repeat of an idempotency key warns if its arguments differ."""
+
+import asyncio
+import contextlib
+import dataclasses
+import functools
+import json
+from ipaddress import IPv4Address
+from uuid import UUID, uuid4
+
+import attrs
+import pydantic
+import pytest
+from flow_rig import OnMemory
+from task_rig import OnEveryEngine
+
+from alkstore_core import App
+from alkstore_core._store.records import Records
+from alkstore_core.spi import RecordWrite
+
+EVENT = "enqueue.other_arguments"
+
+
+@dataclasses.dataclass
+class Order:
+    """A dataclass with default factories."""
+
+    items: list[int] = dataclasses.field(default_factory=list)
+    id: UUID = dataclasses.field(default_factory=uuid4)
+
+
+@dataclasses.dataclass
+class Receipt:
+    """A dataclass that derives a field from a generated one."""
+
+    id: UUID = dataclasses.field(default_factory=uuid4)
+    number: str = dataclasses.field(init=False)
+
+    def __post_init__(self):
+        self.number = self.id.hex
+
+
+@attrs.define
+class Refund:
+    """An attrs class with the same fields."""
+
+    items: list[int] = attrs.Factory(list)
+    id: UUID = attrs.Factory(uuid4)
+
+
+class Card(pydantic.BaseModel):
+    """A model with a default factory."""
+
+    id: UUID = pydantic.Field(default_factory=uuid4)
+    address: IPv4Address | None = None
+
+
+async def pay(cents: int, currency: str = "eur", tags: frozenset[str] = frozenset()) -> None:
+    """Do nothing."""
+
+
+async def marks(store):
+    """Return the records of the idempotency keys."""
+    return [each async for each in Records(store).scan("idempotency/")]
+
+
+class TestOnEngines(OnEveryEngine):
+    """Each way of using a key."""
+
+    @pytest.mark.parametrize(
+        "how", ["enqueue", "sync", "tx", "many", "name", "send", "bound", "ask"]
+    )
+    async def test_only_other_arguments_warn(self, app, store, logged, how):
+        """A true repeat does not, nor does a key that release 0.8 has stored."""
+        task = app.workflow(name="pay")(pay).using(idempotency_key="k")
+
+        async def call(cents):
+            keyed = task.using(unique_key=1)
+            if how == "tx":
+                async with store.transaction() as tx:
+                    await task.using(tx=tx).enqueue(cents)
+                return
+            ways = {
+                "enqueue": lambda: task.enqueue(cents),
+                "sync": lambda: asyncio.to_thread(task.enqueue_sync, cents),
+                "many": lambda: app.enqueue_many([keyed.bind(cents)]),
+                "name": lambda: App(store).send("pay", {"cents": cents}, idempotency_key="k"),
+                "send": lambda: keyed.bind(0).send("in", cents),
+                "bound": lambda: keyed.bind(cents).send("in"),
+                "ask": lambda: keyed.bind(0).ask("in", cents, timeout=0),
+            }
+            with contextlib.suppress(TimeoutError):
+                await ways[how]()
+
+        await call(100)
+        await call(100)
+        (mark,), session = await marks(store), await Records(store).writer()
+        old = {k: v for k, v in json.loads(mark.value).items() if k != "digests"} or None
+        await session.put_records([RecordWrite(mark.key, json.dumps(old), mark.version)])
+        await call(50)
+        assert not logged(EVENT)
+        await session.put_records([RecordWrite(*mark[:3])])
+        await call(50)
+        await call(51)
+        assert len(logged(EVENT)) == len(await store.queue("pay").jobs()) == 1
+
+
+class TestDigests(OnMemory):
+    """What counts as the same arguments."""
+
+    async def test_the_spelling_of_a_call_does_not_count(self, app, store, logged):
+        """Keywords, defaults and sending by name give the same call."""
+        task = app.task(name="pay")(pay).using(idempotency_key="k")
+        await app.enqueue_many([task.bind(1), task.bind(currency="eur", cents=1)])
+        await app.send("pay", {"cents": 1, "currency": "eur"}, idempotency_key="k")
+        await App(store).send("pay", {"cents": 1}, idempotency_key="k")
+        assert not logged(EVENT)
+        task = task.using(idempotency_key="new")
+        await app.enqueue_many([task.bind(1), task.bind(1, "usd")])
+        assert len(logged(EVENT)) == 1
+
+    async def test_a_decorated_task_is_compared_by_name(self, app, logged):
+        """Its decorator supplies the first argument."""
+
+        def one_cent(function):
+            @functools.wraps(function)
+            async def wrapper(*args, **kwargs):
+                await function(1, *args, **kwargs)
+
+            return wrapper
+
+        task = app.task(one_cent(pay)).using(idempotency_key="k")
+        await app.enqueue_many([task.bind("usd"), task.bind(currency="usd")])
+        assert not logged(EVENT)
+        await task.enqueue("gbp")
+        assert logged(EVENT)
+
+    @pytest.mark.parametrize(
+        ("first", "second", "differs"),
+        [
+            ({"a": 1, "b": 2}, {"b": 2.0, "a": 1}, False),
+            ({0} | {8}, {8} | {0}, False),
+            ([0, 8], [8, 0], True),
+            ([Order(), Refund(), Card()], [Order(), Refund(), Card()], False),
+            (Order(id=UUID(int=1)), {"items": [], "id": str(UUID(int=1))}, False),
+            (Receipt(), Receipt(), False),
+            (Order([1]), Order([2]), True),
+            (Refund([1]), Refund([2]), True),
+            (Order(), Refund(), True),
+            (Card(id=uuid4()), Card(id=uuid4()), True),
+            (Card(address="192.0.2.1"), Card(address="192.0.2.2"), True),
+        ],
+    )
+    async def test_values(self, app, logged, first, second, differs):
+        """Neither the order of sets and dictionaries nor generated defaults count."""
+        call = app.workflow(pay).using(unique_key=1, idempotency_key="k").bind(0)
+        for value in (first, second):
+            await app.send("elsewhere", {"value": value}, idempotency_key="k")
+            with pytest.raises(TimeoutError):
+                await call.ask("in", value, timeout=0)
+        assert len(logged(EVENT)) == 2 * differs
+
+    async def test_the_digest_is_the_same_in_every_process(self, app, store):
+        """It is stored data, and all that is stored."""
+        task = app.task(name="pay")(pay).using(idempotency_key="k")
+        await task.enqueue(1, tags=frozenset("abcdef"))
+        ((name, digests),) = json.loads((await marks(store))[0].value).items()
+        assert name == "digests"
+        assert "333b9301caf4e658bac62be5daecef86" in digests
