@@ -7,10 +7,11 @@ import pytest
 from flow_rig import on_memory
 from task_rig import running
 
-from alkstore_core import CodecError, ResultUnavailable
+from alkstore_core import App, CodecError, ResultUnavailable, current_job
 from alkstore_core._store.records import Records
 from alkstore_core.tasks._refs import waiters
 from alkstore_core.worker._tasks.workflows.engine import conversation
+from alkstore_mem.testing import drain
 
 
 async def stages(job):
@@ -195,3 +196,23 @@ async def test_a_retry_that_fails_sooner_shows_no_older_value(site):
 
     assert (await site.start(body, max_attempts=2)).state == "failed"
     assert await site.ref.get("number") == 1
+
+
+@on_memory
+async def test_get_does_not_wait_for_an_expired_job(store, clock):
+    """It raises although no worker has swept the job yet."""
+    ref = await App(store).workflow(name="late")(lambda: None).using(expires=10).enqueue()
+    await clock.advance(11)
+    with pytest.raises(ResultUnavailable, match="is expired"):
+        await ref.get("stage")
+
+
+@on_memory
+async def test_get_follows_a_successor_of_another_task(store):
+    """The ref's task applies only to its own job."""
+    app = App(store)
+    ship = app.workflow(name="ship")(lambda: current_job().publish("stage", "shipped"))
+    pack = app.workflow(name="pack")(lambda: current_job().continue_with(ship.bind()))
+    ref = await pack.enqueue()
+    await drain(app)
+    assert await ref.get("stage") == "shipped"

@@ -223,3 +223,17 @@ class TestUsing(OnEveryEngine):
         """
         ref = await start(app, lambda job: job.using(timeout=1).wait_for("answer"))
         assert "applies to steps" in await error_of(store, ref)
+
+    async def test_a_backoff_of_zero_overrides_that_of_the_job(self, app, clock):
+        """It also overrides an earlier `using`, so the retries do not wait for either."""
+        times = []
+
+        def flaky():
+            times.append(clock.now())
+            raise ConnectionError
+
+        async def flow(job):
+            await job.using(backoff=600).using(backoff=0).step("flaky", flaky)
+
+        await start(app, flow, backoff=600, max_attempts=2)
+        assert times[1] - times[0] <= 1
