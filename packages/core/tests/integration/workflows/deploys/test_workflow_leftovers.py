@@ -439,7 +439,7 @@ async def test_dropped_messages_last_from_the_end_of_the_job(site, store, clock)
     """The job may wait for longer than they are kept."""
     await receive_three(site)
     await site.redeploy(receiving(2, "a*"))
-    clock.advance(KEEP_S - 60)
+    await clock.advance(KEEP_S - 60)
     await site.go()
     (copy,) = await Records(store).read_all(unread_prefix(site.ref.id))
     assert copy.expires_at - copy.read_at > KEEP_S / 2
