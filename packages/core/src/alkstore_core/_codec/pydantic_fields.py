@@ -13,11 +13,10 @@ from collections.abc import Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from typing import Any, Final, NamedTuple
 
-from alkstore_core._codec.excluded import hidden_fields
+from alkstore_core._codec.excluded import CONSTANT_FACTORIES, hidden_fields, report_dropped
 from alkstore_core._codec.fields import LEAVES, difference, has_fields, is_array, state_of
 
 _MODELS: Final = ("model", "definition-ref")
-_CONSTANT: Final = (None, list, dict, set, frozenset, tuple)
 
 
 class Unread(NamedTuple):
@@ -31,7 +30,7 @@ class Unread(NamedTuple):
 
 
 def unread_fields(model: Any, decoded: Any, dumped: Any) -> list[Unread]:
-    """List the fields whose values the JSON of a model can lose."""
+    """List the fields whose values the JSON of a model can lose, and log the excluded ones."""
     if not (known := doubtful_classes(decoded.__class__)):
         return []
     text = json.dumps(dumped)  # A serializer may have moved an alias to any place.
@@ -46,10 +45,11 @@ def unread_fields(model: Any, decoded: Any, dumped: Any) -> list[Unread]:
         fields = known.get(kind) or doubtful_classes(kind).get(kind, {})
         node, copies = tree if fields and type(tree) is dict else {"root": tree}, state_of(copy)
         given, read = (getattr(each, "model_fields_set", ()) for each in (value, copy))
+        report_dropped(value, node)
         shown = {k: part for k, part in state_of(value).items() if k not in hidden_fields(kind)}
         for name, part in shown.items():
             key, is_output_only, schema = fields.get(name, (name, False, {}))
-            varies = schema.get("default_factory") not in _CONSTANT
+            varies = schema.get("default_factory") not in CONSTANT_FACTORIES
             ran_factory = varies and name not in read
             # `read` does not settle this case, because it includes what validators have assigned.
             if is_output_only and name not in node and f"{json.dumps(key)}:" in text:

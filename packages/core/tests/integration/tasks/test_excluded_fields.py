@@ -92,3 +92,33 @@ async def test_a_task_gets_the_excluded_value(store, monkeypatch):
     monkeypatch.setitem(SETTINGS, "token", "changed")
     await drain(app)
     assert tokens == ["hidden"] * 4
+
+
+@pytest.mark.parametrize("is_nested", [False, True])
+def test_dropping_a_field_that_was_set_is_reported_once(caplog, is_nested):
+    """The warning does not show the value. An unset field gets none."""
+
+    class Order(pydantic.BaseModel):
+        tenant: str = token_field()
+
+    class Orders(pydantic.BaseModel):
+        items: list[Order]
+
+    for given in ({}, {"tenant": "hidden"}, {"tenant": "hidden"}):
+        encode_payload(Orders(items=[given]) if is_nested else Order(**given))
+        assert caplog.text.count("Order.tenant is left out") == len(given)
+    assert "hidden" not in caplog.text
+
+
+def test_a_dataclass_reports_a_dropped_default_that_can_vary(caplog):
+    """It does not record which fields were set."""
+
+    @pydantic.dataclasses.dataclass
+    class Order:
+        tenant: str = token_field()
+        note: str = pydantic.Field("", exclude=True)
+
+    encode_payload(Order(tenant="other"))
+    assert "left out" not in caplog.text
+    assert encode_payload(Order(tenant="hidden")) == b"{}"
+    assert caplog.text.count("left out") == caplog.text.count("Order.tenant is left out") == 1
