@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from attrs import Factory, define
 
+from alkstore_core._job_records.clean_ups import has_expiry
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
 from alkstore_core._state.flows.lookahead import MAX_GROUPS
@@ -96,9 +97,9 @@ def _lasting_id(job: Job) -> int:
     """Return the id to store for a job in its group's list of jobs that may start.
 
     For a job that was sent by name, return 0, which matches any id. Such a job gets a new id when a
-    worker first claims it.
+    worker first claims it. So can a clean-up with `expires`.
     """
-    return 0 if is_sent(job) else job.id
+    return 0 if is_sent(job) or has_expiry(job) else job.id
 
 
 @define

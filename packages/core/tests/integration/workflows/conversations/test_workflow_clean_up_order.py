@@ -2,14 +2,17 @@
 
 import asyncio
 import contextlib
+import json
 import threading
 
 import pytest
+from attrs import evolve
 from flow_rig import engine_independent, on_memory, stored_job
 from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, Fail, TaskCancelled, TaskFailed, current_job
+from alkstore_core._job_records.clean_ups import replacement, undone_by
 from alkstore_core._state import keys
 from alkstore_core._state.flows import unstopped
 from alkstore_core._store.records import Records, ref_of
@@ -468,3 +471,51 @@ async def test_a_burst_does_not_stay_for_a_clean_up_that_was_cancelled(hotel):
     assert (await Fleet(hotel.store).cancel_matching(task="release")).done == 1
     await asyncio.wait_for(burst, 20)
     assert hotel.events == []
+
+
+@pytest.mark.parametrize("options", [{}, {"group": "g", "group_concurrency": 1}, {"lock": "l"}])
+async def test_the_wait_does_not_count_towards_its_expiry(hotel, clock, options):
+    """It keeps its ref, its options and its place in a group, and gets its time back."""
+    seen = []
+
+    @hotel.app.task(name="later")
+    async def later() -> None:
+        seen.append("later")
+
+    @hotel.app.task(name="undo", max_attempts=4, priority=3)
+    async def undo() -> None:
+        (job,) = await hotel.store.queue("undo").jobs("processing")
+        seen.append((ref_of(job), job.expires_at - clock.now(), job.max_attempts, job.priority))
+        hotel.events.append("released")
+
+    async def waiting():
+        for job in await hotel.store.queue("undo").jobs("pending"):
+            why = (await Fleet(hotel.store).task_job(ref_of(job))).waiting_for
+            return why and why.kind == "cancelled_work" and ref_of(job)
+        return None
+
+    hotel.release = undo.using(expires=5, **options)
+    trip = hotel.define("trip", lambda job: job.step("book", hotel.book))
+    async with running(hotel.app):
+        ref = await trip.enqueue()
+        await until(lambda: hotel.began)
+        assert await ref.cancel()
+        expected = [(await until(waiting), 5, 4, 3)]
+        if "group" in options:
+            await later.using(**options).enqueue()
+            expected.append("later")
+        await clock.advance(8)
+        hotel.may_end.set()
+        await until(lambda: len(seen) == len(expected))
+    assert (seen, hotel.events) == (expected, ["booked", "released"])
+
+
+@on_memory
+async def test_a_copy_has_no_further_attempts_and_can_be_claimed_before_its_expiry(hotel):
+    """A clean-up must wait in its second attempt, and in the last second of its time."""
+    job = await stored_job(hotel.store, ref := await hotel.release.using(expires=1).enqueue())
+    job = evolve(job, attempts=2, max_attempts=3, headers={"alkstore-undoes": ref.id})
+    spec = replacement(job, must_wait=True).spec
+    waiting = evolve(job, expires_at=None, headers=json.loads(spec.headers))
+    assert (spec.expires, spec.max_attempts, undone_by(waiting)) == (None, 2, [ref.id])
+    assert replacement(waiting, must_wait=False).spec.expires == 2

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import define
 
-from alkstore_core._job_records.clean_ups import undone_by
+from alkstore_core._job_records.clean_ups import replacement, undone_by
 from alkstore_core._state.flows.unstopped import find_unstopped
 from alkstore_core._state.waits import end_waits, locate_waits
 from alkstore_core._store.records import PAGE
@@ -65,11 +65,14 @@ class CleanUpGate:
         return any(now - each.since < LONG_S for each in self._waiting.values())
 
     async def too_early(self, runs: Sequence[Run]) -> dict[Run, Settlement]:
-        """Return a settlement that delays each clean-up which may not start yet."""
+        """Return a settlement that delays or replaces each clean-up which may not start yet."""
         search = await find_unstopped(self._records, (r for e in runs for r in undone_by(e.job)))
         delayed = {}
         for run in runs:
-            if work := search.first_of(undone_by(run.job)):
+            work = search.first_of(undone_by(run.job))
+            if copy := replacement(run.job, must_wait=work is not None):
+                delayed[run] = Settlement(copy.queue, run.handle.claim, "ack", jobs=(copy,))
+            elif work:
                 delayed[run] = self._delay(run, work)
             else:
                 self._waiting.pop(run.ref, None)
