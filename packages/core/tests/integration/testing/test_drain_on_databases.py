@@ -168,6 +168,17 @@ async def test_a_call_waits_for_a_loop_that_is_computing(monkeypatch):
     await asyncio.wrap_future(waiting)
 
 
+async def test_a_loop_that_blocks_for_two_minutes_gets_only_a_warning(monkeypatch, caplog):
+    """The warning comes once, after ten seconds."""
+    monkeypatch.setattr(blocked_loop, "IDLE_CPU_S", math.inf)
+    checks = blocked_loop._checks(asyncio.get_running_loop())
+    for number in range(int(120 / blocked_loop.CHECK_S)):
+        answer = next(checks)
+        assert caplog.text.count("AsyncClient") == (number * blocked_loop.CHECK_S >= 10)
+    await asyncio.wrap_future(answer)
+    assert not list(checks)
+
+
 async def test_only_a_joined_store_limits_the_wait_for_its_loop(sqlite_store, monkeypatch):
     """Calls on an ordinary store, as in production, never fail because its loop is slow."""
     monkeypatch.setattr(blocked_loop, "_checks", None)
