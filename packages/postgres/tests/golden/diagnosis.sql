@@ -15,5 +15,8 @@ SELECT pg_locks.pid, unnest(pg_blocking_pids(pg_locks.pid)) AS unnest_1, CAST(EX
 FROM pg_locks JOIN pg_stat_activity ON pg_locks.pid = pg_stat_activity.pid
 WHERE pg_stat_activity.datname = current_database() AND pg_locks.locktype != 'advisory' AND pg_locks.waitstart IS NOT NULL AND EXTRACT(epoch FROM clock_timestamp() - pg_locks.waitstart) >= 10;
 
+-- MAY_READ_SESSIONS
+SELECT has_table_privilege(to_regclass('pg_stat_activity'), 'SELECT'), has_table_privilege(to_regclass('pg_locks'), 'SELECT'), has_function_privilege(to_regprocedure('pg_stat_get_activity(integer)'), 'EXECUTE'), has_function_privilege(to_regprocedure('pg_lock_status()'), 'EXECUTE'), has_function_privilege(to_regprocedure('pg_blocking_pids(integer)'), 'EXECUTE');
+
 -- QUEUE
 SELECT pg_notification_queue_usage() AS pg_notification_queue_usage_1;
