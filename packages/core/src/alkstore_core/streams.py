@@ -17,6 +17,7 @@ from alkstore_core.integers import check_i64
 from alkstore_core.spi import Fired, Topic
 from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import check_label
+from alkstore_core.support.own_saves import note_save
 from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
@@ -112,6 +113,7 @@ class StreamHandle:
         request = requests.save_offset(self._name, consumer, offset)
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("save_offset", "save_offset_tx")
+        note_save(*request)
         await self._runtime.session().save_offset(*request)
 
     async def get_offset(self, consumer: str) -> int:
@@ -244,6 +246,7 @@ class EventReceiver(Receiver):
 
         """
         if self._event is not None:
+            note_save(self._stream.name, self._consumer, self._event.offset)
             await self._checkpoint.save(self._event)
 
     def __aiter__(self) -> EventReceiver:

@@ -32,7 +32,7 @@ STATES: Final[tuple[ConsumerState, ...]] = (
 )
 
 COUNTED: Final = 100_000
-"""The most unread events that are counted. A larger lag is estimated."""
+"""The most events of a stream that are counted for all its consumers. A larger lag is estimated."""
 
 
 @frozen(kw_only=True)
@@ -93,11 +93,16 @@ async def read_details(
     wanted = [key for keys in names for key in (keys.report, keys.control)]
     stored = {} if locks is None else {each.key: each async for each in records.get_many(wanted)}
     found, session = [], records.reader()
+    lags = await _lags(session, positions, bounds)
     for position, keys in zip(positions, names, strict=True):
         offset, lock = position.offset, held.get(keys.lock)
         report, pause = report_in(stored.get(keys.report)), pause_in(stored.get(keys.control))
-        failure = report.failure if report and report.is_blocked(offset) else None
-        lag, is_exact, oldest = await _lag(session, position, bounds)
+        is_blocked = report and (
+            report.is_blocked(offset)
+            or (lock and lock.token == report.token and report.retries_despite(offset))
+        )
+        failure = report.failure if report and is_blocked else None
+        lag, is_exact, oldest = lags[offset]
         found.append(
             ConsumerDetails(
                 stream=keys.stream,
@@ -139,20 +144,32 @@ def _state(
     return "failing" if is_blocked else "running"
 
 
-async def _lag(
-    session: Session, position: ConsumerPosition, bounds: StreamBounds
-) -> tuple[int, bool, int | None]:
-    """Return the number of unread events, whether it is exact, and the time of the first."""
-    most = max(0, min(bounds.count, bounds.last - position.offset))
-    if not most:
-        return 0, True, None
-    # Streams share their offsets, so the difference of two offsets is usually too high.
-    is_exact = position.offset < bounds.first or bounds.count == bounds.last - bounds.first + 1
-    limit = 1 if is_exact else COUNTED + 1
-    try:
-        counted = await session.count_events(position.stream, position.offset, bounds.last, limit)
-    except NotSupported:
-        return most, is_exact, None
-    if is_exact or counted.events > COUNTED:
-        return most, is_exact, counted.first_at
-    return counted.events, True, counted.first_at
+async def _lags(
+    session: Session, positions: Sequence[ConsumerPosition], bounds: StreamBounds
+) -> dict[int, tuple[int, bool, int | None]]:
+    """Map each offset to its unread events, whether that is exact, and the time of the first.
+
+    Each count continues that of the consumer ahead, so that no event is counted twice.
+    """
+    lags: dict[int, tuple[int, bool, int | None]] = {}
+    until, total, oldest = bounds.last, 0, None
+    for stream, offset in sorted({(each.stream, each.offset) for each in positions}, reverse=True):
+        most = max(0, min(bounds.count, bounds.last - offset))
+        if not most:
+            lags[offset] = 0, True, None
+            continue
+        # Streams share their offsets, so the difference of two offsets is usually too high.
+        is_exact = offset < bounds.first or bounds.count == bounds.last - bounds.first + 1
+        limit = 1 if is_exact else max(COUNTED - total, 0) + 1
+        try:
+            counted = await session.count_events(stream, offset, until, limit)
+        except NotSupported:
+            lags[offset] = most, is_exact, None
+            continue
+        until, total = offset, total + counted.events
+        oldest = counted.first_at if counted.events else oldest
+        if is_exact or total > COUNTED:
+            lags[offset] = most, is_exact, oldest
+        else:
+            lags[offset] = total, True, oldest
+    return lags

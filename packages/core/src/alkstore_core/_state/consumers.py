@@ -23,6 +23,7 @@ from alkstore_core.support.stored_names import (
 )
 
 if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
 
 LONGEST_NAME: Final = 255
@@ -65,6 +66,12 @@ class Report:
     failure: ConsumerFailure | None = None
     pause: str | None = None
     """The id of the pause for which the worker has stopped and saved its offset."""
+    own_offset: int | None = None
+    """The offset that the failing handler has saved itself, if any."""
+
+    def retries_despite(self, saved: int) -> bool:
+        """Return whether only the handler's own save has passed the failing event."""
+        return self.failure is not None and self.failure.offset <= saved <= (self.own_offset or 0)
 
     def is_blocked(self, saved: int) -> bool:
         """Return whether the failure still applies to a consumer with this saved offset."""
@@ -88,6 +95,8 @@ class ConsumerKeys:
         """Also the channel that announces the lock's release and the operator's actions."""
         self.report = consumer_key(CONSUMER_PREFIX, stream, name)
         self.control = consumer_key(CONSUMER_CONTROL_PREFIX, stream, name)
+        self.passed = f"{self.control}/passed"
+        """The offset of the last skip or move, which a handler may have saved already."""
 
     def __str__(self) -> str:
         return f"consumer {self.name!r} of stream {self.stream!r}"
@@ -100,6 +109,22 @@ class ConsumerKeys:
         """Build a new version of the control record."""
         value = {"pause": pause and pause.id, "since": pause and pause.since}
         return record(self.control, value, None if pause else CONTROL_TTL)
+
+    def passed_write(self, offset: int) -> RecordWrite:
+        """Build the record that ends the retries of the events up to `offset`."""
+        return record(self.passed, offset, CONTROL_TTL)
+
+
+async def was_passed(session: Session, keys: ConsumerKeys, offset: int) -> bool:
+    """Return whether a skip, a move or a dead letter has passed an event."""
+    return any(int(each.value) >= offset for each in await session.get_records((keys.passed,)))
+
+
+async def may_mark_passed(records: Records) -> bool:
+    """Return whether the role may use that record. It may have rights to the streams alone."""
+    return all(
+        [await records.runtime.role_may(each, "records") for each in ("SELECT", "INSERT", "UPDATE")]
+    )
 
 
 def report_in(stored: StoredRecord | None) -> Report | None:

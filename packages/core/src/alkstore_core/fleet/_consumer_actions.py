@@ -10,10 +10,18 @@ from attrs import evolve
 
 from alkstore_core._job_records.ids import new_id
 from alkstore_core._runtime.lifecycle import quietly
-from alkstore_core._state.consumers import ConsumerKeys, Pause, pause_in, report_in
+from alkstore_core._state.consumers import (
+    ConsumerKeys,
+    Pause,
+    may_mark_passed,
+    pause_in,
+    report_in,
+    was_passed,
+)
 from alkstore_core._store.trims import consumer_key
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.spi import Topic
+from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.names import check_label, check_name
 from alkstore_core.support.stored_names import MISSED_PREFIX, TRIMMED_PREFIX
 
@@ -85,6 +93,16 @@ async def resume(records: Records, keys: ConsumerKeys) -> bool:
     return True
 
 
+async def finished_offset(session: Session, keys: ConsumerKeys, saved: int | None = None) -> int:
+    """Return the saved offset, or the one before an event that is retried although it is saved."""
+    saved = await saved_offset(session, keys) if saved is None else saved
+    report = await _report(optional(session), keys)
+    if report is None or report.failure is None or not report.retries_despite(saved):
+        return saved
+    offset = report.failure.offset
+    return saved if await was_passed(session, keys, offset) else offset - 1
+
+
 async def check_blocking(session: Session, keys: ConsumerKeys, saved: int, offset: int) -> None:
     """Raise `InvalidArgument` unless saving `offset` skips just the event that is failing."""
     report = await _report(session, keys)
@@ -100,15 +118,19 @@ async def check_blocking(session: Session, keys: ConsumerKeys, saved: int, offse
 
 async def skip(records: Records, keys: ConsumerKeys, offset: int) -> bool:
     """Save the offset of the blocking event. Return false if the consumer is past it."""
-    if (saved := await saved_offset(records.reader(), keys)) >= offset:
+    if (saved := await finished_offset(records.reader(), keys)) >= offset:
         return False
     await check_blocking(records.reader(), keys, saved, offset)
+    may_mark = await may_mark_passed(records)
     async with records.transaction() as session:
-        if (latest := await session.lock_offset(keys.stream, keys.name)) >= offset:
+        latest = await session.lock_offset(keys.stream, keys.name)
+        if await finished_offset(session, keys, latest) >= offset:
             return False
         if latest < saved:
             raise InvalidArgument(f"{keys} was moved in the meantime; nothing was skipped")
         await session.save_offset(keys.stream, keys.name, offset)
+        if may_mark or latest >= offset:
+            await session.put_records([keys.passed_write(offset)])
         # The worker watches its offset while it is blocked, so a notification is enough.
         await session.signal((Topic("channel", keys.lock),))
     return True
@@ -146,6 +168,7 @@ async def set_offset(records: Records, keys: ConsumerKeys, old: int, new: int) -
         if saved != old:
             raise InvalidArgument(f"{keys} is now at offset {saved}, not {old}; it was not moved")
         await session.set_offset(keys.stream, keys.name, new)
+        await session.put_records([keys.passed_write(new)])
         await _forget_trims(session, keys)
         if (report := await _report(session, keys)) is not None:
             await session.put_records([keys.report_write(evolve(report, failure=None))])
@@ -176,6 +199,7 @@ async def remove(records: Records, keys: ConsumerKeys) -> bool:
                 await session.delete_consumer(keys.stream, keys.name)
                 await _forget_trims(session, keys)
                 await session.delete_record(keys.report, None)
+                await session.delete_record(keys.passed, None)
                 await _announce(session, keys, parked)
             return True
 

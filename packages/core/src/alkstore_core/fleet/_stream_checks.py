@@ -84,6 +84,12 @@ def _check_consumer(consumer: ConsumerDetails, max_lag: int) -> Iterator[FleetFi
         is_stopped or (consumer.state == "failing" and failure.attempts >= FAILING_AFTER)
     ):
         problem = f"has {'stopped' if is_stopped else 'been failing'} at offset {failure.offset}"
+        advice = "fix the function, or skip the event"
+        if is_stopped:
+            advice = (
+                "if an outage has used up its max_attempts, resume it (without that option it "
+                f"would keep trying); otherwise {advice}"
+            )
         yield finding(
             code="consumer.stopped" if is_stopped else "consumer.failing",
             # A function that raises `Retry` may be waiting for something on purpose.
@@ -92,7 +98,7 @@ def _check_consumer(consumer: ConsumerDetails, max_lag: int) -> Iterator[FleetFi
             f"{some(consumer.lag, 'event')} unread: {failure.error}",
             detail=failure.error,
             since=failure.since,
-            advice="fix the function, or skip the event",
+            advice=advice,
             commands=(f"stream skip {names} {failure.offset}",),
         )
     if consumer.paused_at is not None:

@@ -9,7 +9,9 @@ from waiting import until
 from alkstore_core import DatabaseError
 from alkstore_core._state import consumer_details
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._stream_checks import _check_consumer
 from alkstore_core.overview import overview
+from alkstore_core.sql.ops import stream_control
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import Fail, PoisonedEvent, Retry
 
@@ -185,3 +187,38 @@ async def test_an_outage_at_the_start_does_not_end_a_pause(desk, monkeypatch):
         await desk.reaches(state="paused")
         await desk.fleet.move_consumer("orders", "ledger", "start")
     assert [] == desk.tried
+
+
+async def test_consumers_share_one_counting_budget(desk, clock, monkeypatch):
+    """Every lag within the bound is exact, and each consumer beyond it reads only one event."""
+    monkeypatch.setattr(consumer_details, "COUNTED", 4)
+    times, counts, count_events = [], [], stream_control.EventCount
+    for number in range(9):
+        times.append(clock.now())
+        (offset,) = await desk.publish(number)
+        await desk.stream.save_offset(f"at-{number}", offset)
+        await desk.stream.save_offset(f"in-gap-{number}", offset + 1)
+        await clock.advance(1)
+    await desk.fleet.remove_consumer("orders", "at-1")
+    await desk.fleet.remove_consumer("orders", "in-gap-1")
+    monkeypatch.setattr(
+        stream_control, "EventCount", lambda *row: counts.append(row[0]) or count_events(*row)
+    )
+
+    for each in await desk.fleet.consumers("orders"):
+        number = int(each.name[-1])
+        assert each.lag_is_exact == (number >= 4)
+        assert each.lag == 8 - number if each.lag_is_exact else each.lag >= 8 - number
+        assert each.oldest_unread_at == [*times, None][number + 1]
+    assert sum(counts) == 4 + 3
+
+
+@in_memory
+async def test_a_stopped_consumers_finding_explains_max_attempts(desk):
+    """An outage has used up the attempts, and the worker does not exit."""
+    desk.errors[1] = OSError("away")
+    await desk.publish(1)
+    async with desk.running(resident=True, max_attempts=1):
+        await desk.reaches(state="stopped")
+        (found,) = _check_consumer(await desk.details(), max_lag=10)
+    assert "max_attempts, resume it (without that option it would keep trying)" in found.advice

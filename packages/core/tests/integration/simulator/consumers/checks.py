@@ -11,6 +11,8 @@ class Fact(NamedTuple):
     kind: str
     """`call`, `effect`, `handled`, `dead`, `skip`, `move`, `saved`, `trim`, `paused`, `resume`."""
     offset: int = 0
+    lease: int = 0
+    """The same for the calls that a process makes without losing its lock."""
 
 
 def check_consumer(name, facts, offsets, losses):
@@ -20,11 +22,30 @@ def check_consumer(name, facts, offsets, losses):
     yield from _replay(name, sorted(each for each in facts if each.at > 0), offsets, losses)
 
 
+def check_saving_consumer(name, facts):
+    """Check that a handler which saves its own offset is retried while its process has the lock."""
+    last_calls = {}
+    for call in sorted(each for each in facts if each.kind == "call"):
+        last, last_calls[call.lease] = last_calls.get(call.lease, call), call
+        if call.offset > last.offset and not any(_frees(each, last, call) for each in facts):
+            yield "own save", f"{name} went on to {call.offset} without finishing {last.offset}"
+
+
+def _frees(fact, last, call):
+    if fact.at > call.at:
+        return False
+    if fact.kind in {"move", "trim"}:
+        return fact.offset >= last.offset
+    if fact.kind == "call":  # A process that has lost the lock can still save its offset.
+        return fact.lease != last.lease and fact.offset >= last.offset
+    return fact.kind in {"handled", "dead", "skip"} and fact.offset == last.offset
+
+
 def _replay(name, facts, offsets, losses):  # noqa: C901 - a branch for each kind of fact.
     # `passed` covers the events that need no more handling, and `committed` those that forbid it.
     passed = committed = trimmed = 0
     moved, is_paused = None, False
-    for at, kind, offset in facts:
+    for at, kind, offset, _ in facts:
         text = f"{name}: {kind} {offset} at {at - 1000:.3f}"
         if (kind == "call" and offset <= (moved or 0)) or (
             kind == "saved" and offset < (moved or 0)

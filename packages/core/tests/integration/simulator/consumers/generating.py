@@ -53,6 +53,8 @@ def generate_consumers(seed, *_features):
         | some(max_attempts=[1, 2, 3], timeout=[1, 4], dead_letter=["dead"])
         for number in range(rng.randint(1, 3))
     }
+    if seed % 7 == 5:  # This draws no number, so that other seeds keep their scenarios.
+        consumers["c0"]["style"] = "saving"
     return {
         "seed": seed,
         "tasks": {CONSUMERS: consumers},

@@ -5,6 +5,7 @@ import sys
 
 from alkstore_core.fleet import _consumer_actions as actions
 from alkstore_core.fleet._streams_api import FleetStreams
+from alkstore_core.worker._loop.streams.controls import Controls
 from alkstore_core.worker._loop.streams.dispatch import EventCalls
 from alkstore_core.worker._loop.streams.following import follow, wait_until_freed
 from alkstore_core.worker._loop.streams.offsets import Offsets
@@ -25,6 +26,8 @@ BUGS = [
     ("repeated skip", 4, actions.skip, "return False", "return True"),
     ("no loss", 3, actions.skip, "keys.name, offset)", "keys.name, offset + 1)"),
     ("keep_unread", 1, FleetStreams.trim_stream, "min([", "max(["),
+    # A handler's own save ends its retries.
+    ("own save", 5, Controls.is_freed, "saved > self.own_saves.offset", "True"),
     # A stopped consumer does not notice a skip.
     ("recovers", 0, wait_until_freed, "with _watching(context)", "if True"),
 ]

@@ -12,7 +12,7 @@ from alkstore_core.worker import App
 from simulator.events import Events
 from simulator.process import Process
 
-from .checks import Fact, check_consumer
+from .checks import Fact, check_consumer, check_saving_consumer
 from .generating import CONSUMERS
 
 STREAM = "orders"
@@ -40,6 +40,9 @@ async def run_consumers(world, _cleans_up):
         events.facts[job["consumer"]].append(Fact(at, kind, job["offset"]))
     for name, options in events.consumers.items():
         losses = history.losses if "dead_letter" in options else ()
+        if options["style"] == "saving":
+            history.violations += () if losses else check_saving_consumer(name, events.facts[name])
+            continue
         history.violations += check_consumer(name, events.facts[name], events.published, losses)
 
 
@@ -66,14 +69,15 @@ class _Events(Events):
         """The fate of each event, by its offset."""
         self.inserted = {}
         """When each job was inserted, by its id."""
+        self._leases = {}
         self._calls, self._leaders, self._watchers, self._skipped = Counter(), {}, {}, {}
 
     def engine_called(self, _worker, method, _args, answer):
         if method == "insert_jobs":
             self.inserted |= dict.fromkeys(answer, self._history.now())
 
-    def _note(self, name, kind, offset=0, at=None):
-        self.facts[name].append(Fact(at or self._history.now(), kind, offset))
+    def _note(self, name, kind, offset=0, at=None, lease=0):
+        self.facts[name].append(Fact(at or self._history.now(), kind, offset, lease))
 
     # -- the application ------------------------------------------------------------------
 
@@ -92,11 +96,17 @@ class _Events(Events):
         return app
 
     def _handler(self, process, name):
+        style = self.consumers[name]["style"]
+
         def begin(event, fate):
             self._history.note(f"{process}: {name} is called for {event.offset} ({fate})")
             if fate == "lost":
                 return -1, 0.3, None  # Another event will get its offset.
-            self._note(name, "call", event.offset)
+            # A process that takes its lost lock again can get the same token, but has a new task.
+            task = asyncio.current_task() if style == "saving" else None
+            self._note(
+                name, "call", event.offset, lease=self._leases.setdefault(task, len(self._leases))
+            )
             self._leaders[name] = process
             self._calls[name, event.offset] += 1
             count = self._calls[name, event.offset]
@@ -115,6 +125,8 @@ class _Events(Events):
 
         async def without_tx(fate: str, event: StreamEvent) -> None:
             at, seconds, error = begin(event, fate)
+            if style == "saving" and fate != "lost":
+                await process.store.stream(STREAM).save_offset(name, event.offset)
             await asyncio.sleep(seconds)
             if error:
                 raise error
@@ -127,7 +139,7 @@ class _Events(Events):
                 raise error
             self._note(name, "handled", event.offset, at)
 
-        return {"tx": in_tx, "async": without_tx, "plain": plain}[self.consumers[name]["style"]]
+        return {"tx": in_tx, "async": without_tx, "saving": without_tx, "plain": plain}[style]
 
     async def publish(self, event):
         stream, fates = self._world.client.store.stream, event.get("fates") or ["ok"]

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from alkstore_core._state.consumers import ConsumerKeys, Pause
     from alkstore_core.store import Store
     from alkstore_core.support.logs import Events
+    from alkstore_core.support.own_saves import OwnSaves
     from alkstore_core.worker._loop.streams.leases import Lease
 
 _log = logging.getLogger("alkstore_core.worker._streams.consumer")
@@ -33,12 +34,19 @@ class Reporter:
     """Writes a consumer's `Report` in the background. No event waits for a write's retry."""
 
     def __init__(
-        self, store: Store, keys: ConsumerKeys, lease: Lease, label: str, event: Events
+        self,
+        store: Store,
+        keys: ConsumerKeys,
+        lease: Lease,
+        label: str,
+        event: Events,
+        own_saves: OwnSaves,
     ) -> None:
         self._store = store
         self._records = OptionalRecords(store)
         self._keys = keys
         self._lease = lease
+        self._own_saves = own_saves
         text, extra = "%s: cannot store its state: %s", event("consumer.refused")
         self._outage = OutageLog(outages_of(store), _log, extra, text, label, optional=True)
         self._alarm = Alarm(store)
@@ -157,6 +165,7 @@ class Reporter:
                 advanced_at=self._advanced_at,
                 failure=self._failure,
                 pause=self._pause.id if self._pause else None,
+                own_offset=self._own_saves.offset if self._failure else None,
             )
             is_written = False
             try:

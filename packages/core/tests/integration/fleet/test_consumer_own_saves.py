@@ -1,0 +1,161 @@
+"""A handler that saves its own offset and then fails is retried, until other code frees it."""
+
+import asyncio
+
+import pytest
+from consumer_desk import wait_out
+from waiting import until
+
+from alkstore_core import DatabaseError, StreamEvent, TxHandle
+from alkstore_core.worker import Fail, Retry
+from alkstore_core.worker._loop.streams.controls import Controls
+from alkstore_core.worker._loop.streams.dispatch import EventCalls
+
+NAMES = ("orders", "ledger")
+LONG_S = 777
+
+in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+def saving(desk, how="stream"):
+    """Return a handler that saves its offset first."""
+
+    async def handle(number: int, event: StreamEvent):
+        if how == "stream":
+            await desk.stream.save_offset("ledger", event.offset)
+        elif how == "receiver" and number not in desk.tried:
+            async with desk.stream.subscribe("ledger") as events:
+                await events.recv()
+                await events.save_offset()
+        elif how == "other name":
+            await desk.stream.save_offset("audit", event.offset)
+        elif how in {"commit", "rollback"}:
+            async with desk.store.transaction() as tx:
+                await tx.save_offset_tx(*NAMES, event.offset)
+                if how == "rollback":
+                    await tx.rollback()
+        await desk.handle(number)
+
+    return handle
+
+
+@pytest.fixture
+async def first(desk):
+    """Publish two events, and return the offset of the first, which fails."""
+    desk.errors[1] = Retry(delay=LONG_S)
+    return (await desk.publish(1, 2))[0]
+
+
+@pytest.mark.parametrize("how", ["stream", "commit", "receiver"])
+async def test_it_is_retried(desk, first, clock, how):
+    """The consumer is shown as failing meanwhile."""
+    async with desk.running(saving(desk, how)):
+        await desk.reaches(state="failing", offset=first)
+        desk.errors.clear()
+        await wait_out(clock, LONG_S)
+        await desk.has_handled(1, 2)
+
+
+async def test_a_skip_frees_it_once(desk, first):
+    """The skip has no offset left to save."""
+    async with desk.running(saving(desk)):
+        await desk.reaches(state="failing")
+        assert await desk.fleet.skip_event(*NAMES, first)
+        assert not await desk.fleet.skip_event(*NAMES, first)
+        await desk.has_handled(2)
+
+
+@in_memory
+@pytest.mark.parametrize(("how", "ahead"), [("stream", 1), ("rollback", 0), ("other name", 0)])
+async def test_a_save_by_other_code_during_the_attempt_frees_it(desk, first, how, ahead):
+    """A save that the handler has rolled back, or made for another consumer, is not its own."""
+    gate = desk.gates[1] = asyncio.Event()
+    async with desk.running(saving(desk, how)):
+        await until(lambda: desk.tried)
+        await desk.stream.save_offset("ledger", first + ahead)
+        gate.set()
+        await desk.has_handled(2)
+
+
+@in_memory
+async def test_an_unreported_rollback_is_noticed(desk, first, clock, monkeypatch):
+    """A later save of the same offset by other code frees the consumer."""
+    monkeypatch.setattr(TxHandle, "_on_rollback", lambda *_: False)
+    async with desk.running(saving(desk, "rollback")):
+        await desk.reaches(state="failing")
+        await desk.stream.save_offset("ledger", first)
+        await clock.advance(LONG_S)
+        await desk.has_handled(2)
+
+
+@in_memory
+@pytest.mark.parametrize("move", [None, "start", "past"])
+async def test_it_outlasts_a_pause_but_not_a_move(desk, first, move):
+    """After a move back, the event is handled only once."""
+    async with desk.running(saving(desk)):
+        await desk.reaches(state="failing")
+        await desk.fleet.pause_consumer(*NAMES)
+        await desk.reaches(state="paused")
+        if move:
+            await desk.fleet.move_consumer(*NAMES, first if move == "past" else move)
+        desk.errors.clear()
+        await desk.fleet.resume_consumer(*NAMES)
+        await desk.has_handled(*([2] if move == "past" else [1, 2]))
+        await desk.fleet.pause_consumer(*NAMES)
+        await desk.reaches(state="paused")
+        desk.handled.clear()
+        await desk.publish(3)
+        await desk.fleet.resume_consumer(*NAMES)
+        await desk.has_handled(3)
+
+
+async def test_it_becomes_one_dead_letter(desk, first, monkeypatch):
+    """The answer to the first commit is lost."""
+    dead_letter, desk.errors[1] = EventCalls.dead_letter, Fail("no")
+
+    async def unanswered(*args):
+        monkeypatch.setattr(EventCalls, "dead_letter", dead_letter)
+        await dead_letter(*args)
+        raise DatabaseError("away")
+
+    monkeypatch.setattr(EventCalls, "dead_letter", unanswered)
+    async with desk.running(saving(desk), dead_letter="dead"):
+        await desk.has_handled(2)
+    assert [each["offset"] for each in await desk.jobs("dead")] == [first]
+
+
+@in_memory
+@pytest.mark.usefixtures("first")
+async def test_a_stop_or_restart_continues_after_the_saved_offset(desk):
+    """Every release does that, so a handler can save first to run at most once."""
+    desk.errors[2] = Fail("no")
+    await desk.publish(3)
+    async with desk.running(saving(desk)):
+        await desk.reaches(state="failing")
+    assert (await desk.details()).failure is None
+    async with desk.running(saving(desk), resident=True):
+        await desk.has_handled(3)
+    assert desk.tried == [1, 2, 3]
+
+
+@in_memory
+async def test_a_skip_just_before_its_own_save_frees_it(desk, first, clock, monkeypatch):
+    """Only the second attempt saves the offset, and the skip's notification is late."""
+    is_retried, is_skipped = asyncio.Event(), asyncio.Event()
+    monkeypatch.setattr(Controls, "until_changed", lambda _: asyncio.Event().wait())
+
+    async def handle(number: int, event: StreamEvent):
+        if desk.tried:
+            is_retried.set()
+            await is_skipped.wait()
+            await desk.stream.save_offset("ledger", event.offset)
+        await desk.handle(number)
+
+    async with desk.running(handle):
+        await desk.reaches(state="failing")
+        await wait_out(clock, LONG_S)
+        await is_retried.wait()
+        assert await desk.fleet.skip_event(*NAMES, first)
+        is_skipped.set()
+        await wait_out(clock, LONG_S)
+        await desk.has_handled(2)
