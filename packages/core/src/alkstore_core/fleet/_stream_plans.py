@@ -33,7 +33,7 @@ async def find_consumer(store: Store, stream: str, name: str) -> ConsumerDetails
 async def skip_question(store: Store, stream: str, name: str, offset: int) -> str | None:
     """Return the question for a skip, or `None` if the consumer is already past that event."""
     keys, session = actions.keys_of(stream, name), Records(store).reader()
-    if (saved := await actions.saved_offset(session, keys)) >= offset:
+    if (saved := await actions.finished_offset(session, keys)) >= offset:
         return None
     await actions.check_blocking(session, keys, saved, offset)
     return f"Skip 1 event, at offset {offset}, so that {keys} goes on without it?"

@@ -7,6 +7,7 @@ from consumer_desk import wait_out
 from waiting import until
 
 from alkstore_core import DatabaseError, StreamEvent, TxHandle
+from alkstore_core.fleet._stream_plans import skip_question
 from alkstore_core.worker import Fail, Retry
 from alkstore_core.worker._loop.streams.controls import Controls
 from alkstore_core.worker._loop.streams.dispatch import EventCalls
@@ -60,6 +61,7 @@ async def test_a_skip_frees_it_once(desk, first):
     """The skip has no offset left to save."""
     async with desk.running(saving(desk)):
         await desk.reaches(state="failing")
+        assert await skip_question(desk.store, *NAMES, first)
         assert await desk.fleet.skip_event(*NAMES, first)
         assert not await desk.fleet.skip_event(*NAMES, first)
         await desk.has_handled(2)
