@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable
-from types import MethodType
+from types import FunctionType, MethodType
 from typing import Any, TypeAlias, TypeVar, cast
 
 F = TypeVar("F")
@@ -31,14 +31,20 @@ class _WatchedMethod:
             call.report = None
             return await method(instance, *args, **kwargs)
 
-        run.__qualname__ = method.__qualname__
+        run.__name__, run.__qualname__ = method.__name__, method.__qualname__
         self._run = run
         self._method = method
         self._reporter = reporter
+        functools.update_wrapper(self, method)
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> type:
+        return FunctionType  # For any other class, `autospec` would expect `self` as an argument.
+
+    def __getattr__(self, name: str) -> Any:
         # Frameworks await a callable only if `inspect.iscoroutinefunction` accepts it, which needs
-        # these attributes. Python 3.11 has no `inspect.markcoroutinefunction`.
-        copied = ("__code__", "__defaults__", "__kwdefaults__", "__annotations__")
-        functools.update_wrapper(self, method, (*functools.WRAPPER_ASSIGNMENTS, *copied))
+        # the function's attributes. Python 3.11 has no `inspect.markcoroutinefunction`.
+        return getattr(self._method, name)
 
     def __get__(self, instance: object, owner: type | None = None) -> Any:
         return self._method if instance is None else MethodType(self, instance)

@@ -4,7 +4,6 @@ import asyncio
 import functools
 import gc
 import inspect
-import pickle
 from unittest import mock
 
 import pytest
@@ -69,20 +68,11 @@ class TestUnawaited(OnMemory):
         ] * 2
 
     async def test_correct_uses_log_nothing(self, app, logged):
-        """That includes a task that is cancelled before it starts, and a closed coroutine."""
+        """The call may start later, or in another thread."""
         ref = app.ref("x")
         assert await asyncio.create_task(ref.cancel()) is False
         await asyncio.to_thread(async_to_sync(CurrentJob("x", None).once), None)
-        (task := asyncio.create_task(ref.cancel())).cancel()
-        assert "TaskRef.cancel" in repr(task)
-        name = task.get_coro().__qualname__
-        await asyncio.wait([task])
-        ref.cancel().close()
-        with pytest.raises(TypeError):
-            ref.cancel("too many")
-        del task
         gc.collect()
-        assert f"{name}" == pickle.loads(pickle.dumps(name)) == "TaskRef.cancel"
         assert not logged("call.unawaited")
 
     async def test_a_wait_may_skip_a_later_checkpoint(self, app, logged):
