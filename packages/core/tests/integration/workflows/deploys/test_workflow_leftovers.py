@@ -154,6 +154,39 @@ async def test_leftover_leaves_the_timeline_with_its_cause(site, later, effects)
     assert await cancel(site) == effects
 
 
+@on_memory
+@pytest.mark.parametrize(
+    ("before", "after", "runs", "left"),
+    [
+        ("ab", "a", 2, 1),
+        ("ab", "c", 2, 1),
+        ("ab", "cd", 2, 0),
+        ("aAb", "aA", 1, 1),
+        ("Ab", "a", 1, 0),
+    ],
+)
+async def test_each_new_name_replaces_one_old_name(site, before, after, runs, left):
+    """Each letter sets the same call under that name, and a capital removes it."""
+
+    def release(names):
+        return setting(site, *((n.lower(), "refund" if n.islower() else None) for n in names))
+
+    await site.start(release(before))
+    await site.redeploy(release(after))
+    await site.go()
+    assert len(await shown(site, "leftover")) == left
+    assert await cancel(site) == ["refund"] * runs
+
+
+@on_memory
+async def test_dropped_name_is_new_again_in_a_rollback(site):
+    """The old code sets it only in passing."""
+    await site.start(setting(site, ("a", "refund")))
+    await site.redeploy(setting(site, ("b", "refund")))
+    await site.redeploy(setting(site, ("a", "refund"), ("a", None)))
+    assert await cancel(site) == []
+
+
 def chain(site, name, own="refund"):
     """Return a workflow that continues after the signal `go`, and passes on a clean-up."""
 
@@ -340,7 +373,6 @@ async def test_message_of_a_removed_branch_is_kept(site):
     await site.ref.send("orders", 7)
     await site.run()
     await site.redeploy(release(1))
-    assert (await site.go()).state == "succeeded"
     assert [each.preview for each in await shown(site, "dropped")] == ["7"]
 
 
@@ -443,3 +475,22 @@ async def test_dropped_messages_last_from_the_end_of_the_job(site, store, clock)
     await site.go()
     (copy,) = await Records(store).read_all(unread_prefix(site.ref.id))
     assert copy.expires_at - copy.read_at > KEEP_S / 2
+
+
+@on_memory
+async def test_messages_stay_dropped_once_a_step_has_run_without_them(site):
+    """The rollback does not bill again."""
+
+    def release(*args):
+        async def body(job):
+            await receiving(*args)(job)
+            await job.wait_for("never")
+
+        return body
+
+    await receive_three(site)
+    await site.redeploy(release(1, "a*"))
+    await site.go()
+    for _ in range(2):
+        await site.redeploy(release(3))
+    assert len(await shown(site, "dropped")) == 2

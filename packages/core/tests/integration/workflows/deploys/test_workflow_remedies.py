@@ -129,12 +129,14 @@ async def tab(job, order, seen="", size=None, *, default=4, passed=None, is_save
     return job.continue_with(order.successor(seen, passed))
 
 
-async def batches(job, order, left="abcd", size=None, *, default=3, passed=None):
+async def batches(job, order, left="abcd", size=None, *, default=3, passed=None, reports=False):
     """Run four steps in a chain."""
     for each in left[: (size := size or default)]:
         await job.step(each, order.do, each)
         if each == "c":
             await order.pause()
+    if reports:
+        await job.step("report", int)
     if left[size:]:
         job.continue_with(order.successor(left[size:], passed))
 
@@ -249,6 +251,13 @@ REMEDIES = {
         partial(batches, passed=1),
         "a b c d",
         mistake=partial(batches, default=1),
+    ),
+    "fewer steps before another": Remedy(
+        "restore a shortened loop instead",
+        partial(batches, reports=True),
+        partial(batches, passed=1, reports=True),
+        "a b c d",
+        mistake=partial(batches, default=1, reports=True),
     ),
     "saved length": Remedy(
         "you can tune it in any deploy",

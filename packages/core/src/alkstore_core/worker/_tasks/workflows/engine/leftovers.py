@@ -7,6 +7,7 @@ it stays, and is reported.
 from __future__ import annotations
 
 import json
+from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._job_records.clean_ups import clean_up_key, is_set
@@ -22,6 +23,8 @@ if TYPE_CHECKING:
 
 SHOWN: Final = 100
 """The most leftover clean-ups that a job's timeline shows."""
+
+_DROPPED: Final = {"count": 0, "value": None}
 
 
 class _Stored(NamedTuple):
@@ -40,16 +43,22 @@ class Leftovers:
         self._workflow = workflow
         self._stored: dict[str, _Stored] = {}
         self._unset: dict[str, _Stored] = {}
-        self._removed: set[str] = set()
-        """The keys whose latest call in this run is `on_cancel(None)`."""
+        self._used: set[str] = set()
+        """The keys that earlier runs have set or removed."""
+        self._latest: dict[str, str] = {}
+        """The text that this run has last set under each of those."""
         self._calls: set[str] = set()
         """The calls that this run has set at any time."""
+        self._new_keys: defaultdict[str, set[str]] = defaultdict(set)
+        """For each call, the keys that have it in this run and did not in earlier ones."""
 
     def load(self, records: Sequence[StoredRecord]) -> None:
         """Take the records with which the run starts."""
         prefix = clean_up_key(self._workflow.context.ref)
-        for each in records:
-            if each.key.startswith(prefix) and (fields := json.loads(each.value))["value"]:
+        for each in (each for each in records if each.key.startswith(prefix)):
+            if (fields := json.loads(each.value)) != _DROPPED:
+                self._used.add(each.key)
+            if fields["value"]:
                 self._stored[each.key] = self._unset[each.key] = _Stored(
                     call=_call_of(fields["value"]),
                     task=fields["value"][0],
@@ -61,19 +70,32 @@ class Leftovers:
     def note(self, key: str, text: str) -> None:
         """Note a call of `on_cancel`, given the key and the value of its record."""
         self._unset.pop(key, None)
-        self._removed.discard(key)
-        if text == "null":
-            self._removed.add(key)
-        elif self._unset:
-            self._calls.add(_call_of(json.loads(text)))
+        if key in self._used:
+            self._latest[key] = text
+        if self._unset and (job := json.loads(text)):
+            self._calls.add(call := _call_of(job))
+            if key not in self._used:
+                self._new_keys[call].add(key)
 
     def renamed(self) -> set[str]:
         """Return the keys of the clean-ups that the run has set under other names.
 
-        An inherited one may undo the work of a predecessor, so the same call can be due twice.
+        The same call can be due several times, so each new name replaces only one old name. An
+        inherited clean-up is never replaced, because it may undo the work of a predecessor.
         """
-        unset = list(self._unset.items())
-        return {key for key, each in unset if each.call in self._calls and not each.is_inherited}
+        own = {key: each.call for key, each in self._unset.copy().items() if not each.is_inherited}
+        # Under a used name, a replay also passes through the calls that it has had before.
+        for key, text in self._latest.copy().items() if own else ():
+            if job := json.loads(text):
+                call, stored = _call_of(job), self._stored.get(key)
+                if stored is None or stored.call != call:
+                    self._new_keys[call].add(key)
+        renamed, counts = set[str](), Counter[str]()
+        for key, call in own.items():
+            counts[call] += 1
+            if counts[call] <= len(self._new_keys[call]):
+                renamed.add(key)
+        return renamed
 
     def during_replay(self, writes: list[RecordWrite]) -> list[RecordWrite]:
         """Leave out new clean-ups, as long as one that they may replace stays stored."""
@@ -83,13 +105,16 @@ class Leftovers:
         may_replace = new and any(
             not each.is_inherited and each.turn <= turn and is_set(workflow.saved[key])
             for key, each in self._stored.items()
-            if key in self._unset or (key in self._removed and key not in written)
+            if key in self._unset or (self._latest.get(key) == "null" and key not in written)
         )
         return [each for each in writes if each.key not in new] if may_replace else writes
 
     def after_replay(self) -> list[RecordWrite]:
         """Drop the renamed clean-ups, and list the others for the timeline."""
         workflow, ref = self._workflow, self._workflow.context.ref
+        report = changes_key(ref, LEFT_CLEAN_UPS_PART)
+        if not (self._unset or report in workflow.saved):
+            return []
         renamed, left = self.renamed(), dict[str, str]()
         for key, each in list(self._unset.items()):
             is_expected = each.is_inherited and each.call not in self._calls
@@ -97,8 +122,8 @@ class Leftovers:
                 label, problem = self._describe(key, each)
                 left[label] = problem
                 workflow.warn_once("workflow.clean_up_left", problem)
-        values: dict[str, Any] = {key: {"count": 0, "value": None} for key in sorted(renamed)}
-        values[changes_key(ref, LEFT_CLEAN_UPS_PART)] = left
+        values: dict[str, Any] = dict.fromkeys(sorted(renamed), _DROPPED)
+        values[report] = left
         return [
             record(key, value, workflow.task.published_ttl, ref)
             for key, value in values.items()

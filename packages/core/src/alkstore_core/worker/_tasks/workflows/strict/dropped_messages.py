@@ -1,7 +1,8 @@
 """Keep and report the received messages that `job.changed` has let a job skip.
 
 Their checkpoints end with the job, so each is copied to where unread messages are kept. If a later
-run receives one after all, as after a rollback, its copy goes, so that nobody sends it again.
+run receives one after all, as after a rollback, its copy goes, so that nobody sends it again. It
+stays if the job has meanwhile done work without it, since a replay does not repeat that work.
 """
 
 from __future__ import annotations
@@ -31,9 +32,15 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 def with_dropped(workflow: RunState, past: Past, settlement: Settlement) -> Settlement:
     """Add the changes to a job's dropped messages to an attempt's outcome."""
     ref, has_ended = workflow.context.ref, settlement.action == "ack"
-    before = set(workflow.peek(key := changes_key(ref, DROPPED_PART)).get("names", ()))
-    unreached = {name: each for name, each in past.messages.items() if name not in workflow.entered}
-    dropped = {n: each for n, each in unreached.items() if n in before or past.has_skipped(n)}
+    stored = workflow.peek(key := changes_key(ref, DROPPED_PART))
+    before, has_acted = set(stored.get("names", ())), stored.get("acted", False)
+
+    def is_dropped(name: str) -> bool:
+        if name in workflow.entered:
+            return name in before and has_acted
+        return name in before or past.has_skipped(name)
+
+    dropped = {name: each for name, each in past.messages.items() if is_dropped(name)}
     if not (dropped or before):
         return settlement
     if new := [each for name, each in dropped.items() if name not in before]:
@@ -41,7 +48,11 @@ def with_dropped(workflow: RunState, past: Past, settlement: Settlement) -> Sett
     # The time for which they are kept counts from the job's end.
     copies = [_copy(workflow, each) for each in (dropped.values() if has_ended else new)]
     used = [_copy(workflow, past.messages[n]) for n in before & past.messages.keys() - {*dropped}]
-    names = record(key, {"names": list(dropped)}, workflow.task.status_ttl, ref)
+    fields = {
+        "names": list(dropped),
+        "acted": bool(dropped) and (has_acted or workflow.has_advanced),
+    }
+    names = record(key, fields, workflow.task.status_ttl, ref)
     return settlement._replace(
         records=(*settlement.records, names, *copies),
         deletions=(*settlement.deletions, *((each.key, each.version) for each in used)),
@@ -68,7 +79,7 @@ def _warn(workflow: RunState, keys: Sequence[str]) -> None:
     ref = public_id(active_shard.get(), workflow.context.ref)
     _log.warning(
         "%s: job %d (%s): job.changed has dropped messages that the job had received, which its "
-        "timeline shows: %s; if they are needed, roll back before more jobs end without theirs",
+        "timeline shows: %s; if they are needed, roll back before more jobs act without theirs",
         *(workflow.run.route.executor.label, job.id, ref),
         ", ".join(f"{count} on topic {topic!r}" for topic, count in topics.items()),
         extra=job_event("workflow.dropped_messages", job, count=len(keys)),
