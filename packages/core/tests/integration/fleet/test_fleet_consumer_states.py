@@ -208,7 +208,8 @@ async def test_consumers_share_one_counting_budget(desk, clock, monkeypatch):
     for each in await desk.fleet.consumers("orders"):
         number = int(each.name[-1])
         assert each.lag_is_exact == (number >= 4)
-        assert each.lag == 8 - number if each.lag_is_exact else each.lag >= 8 - number
+        assert each.lag >= 8 - number
+        assert each.lag == 8 - number or not each.lag_is_exact
         assert each.oldest_unread_at == [*times, None][number + 1]
     assert sum(counts) == 4 + 3
 

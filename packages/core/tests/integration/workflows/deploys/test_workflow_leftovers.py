@@ -109,13 +109,14 @@ async def test_other_leftover_stays_and_is_reported(site, caplog, name, remedy):
     """Other arguments make it another call."""
     await site.start(setting(site, (name, "refund")))
     await site.redeploy(setting(site, ("b", "release")))
+    await site.go()
     (warning,), (event,) = logged(caplog, "clean_up_left"), await shown(site, "leftover")
     assert f"on_cancel{remedy}" in event.error in warning
     assert await cancel(site) == ["refund", "release"]
 
 
 @on_memory
-async def test_leftover_shows_while_the_next_step_runs(site):
+async def test_leftover_shows_while_the_next_step_runs(site, caplog):
     """The new code has no value of its own to store before that step."""
 
     async def body(job):
@@ -128,7 +129,7 @@ async def test_leftover_shows_while_the_next_step_runs(site):
     await site.start(setting(site, ("a", "refund")))
     await site.ref.signal("go")
     await site.redeploy(body)
-    assert await site.result() == 1
+    assert await site.result() == len(logged(caplog, "clean_up_left")) == 1
 
 
 @on_memory
@@ -494,3 +495,10 @@ async def test_messages_stay_dropped_once_a_step_has_run_without_them(site):
     for _ in range(2):
         await site.redeploy(release(3))
     assert len(await shown(site, "dropped")) == 2
+
+
+@on_memory
+async def test_job_that_only_waits_for_a_message_gets_the_same_advice(site):
+    """Its declaration would also apply to the jobs that have received one."""
+    await site.start(receiving(1))
+    assert_held(await site.redeploy(receiving(0)), "would drop messages")

@@ -129,6 +129,17 @@ async def tab(job, order, seen="", size=None, *, default=4, passed=None, is_save
     return job.continue_with(order.successor(seen, passed))
 
 
+async def bills_rounds(job, order, left=4, *, length=2, short=()):
+    """Bill each job's messages after its loop."""
+    count = min(2 if order.number in short else length, left)
+    seen = [await job.receive("items") for _ in range(count)]
+    await job.step("bill", lambda: [order.do(each) for each in seen])
+    if left == 4:
+        await order.pause()
+    if left > count:
+        job.continue_with(order.successor(left - count))
+
+
 async def batches(job, order, left="abcd", size=None, *, default=3, passed=None, reports=False):
     """Run four steps in a chain."""
     for each in left[: (size := size or default)]:
@@ -239,7 +250,7 @@ REMEDIES = {
         stops_again=True,
     ),
     "fewer messages": Remedy(
-        "a declaration would drop messages",
+        "job.changed would drop messages",
         partial(tab, default=3),
         partial(tab, default=3, passed=1),
         "abcd",
@@ -258,6 +269,13 @@ REMEDIES = {
         partial(batches, passed=1, reports=True),
         "a b c d",
         mistake=partial(batches, default=1, reports=True),
+    ),
+    "more messages": Remedy(
+        "keep the shorter length for this job",
+        bills_rounds,
+        partial(bills_rounds, length=4, short=[1, 2]),
+        "a b c d",
+        mistake=partial(bills_rounds, length=4),
     ),
     "saved length": Remedy(
         "you can tune it in any deploy",
@@ -293,6 +311,14 @@ REMEDIES = {
         partial(books, calls={"old": None, "new": "a"}),
         "a undo-a",
         is_cancelled=True,
+    ),
+    "other clean-up arguments": Remedy(
+        "task or arguments, keep its name",
+        partial(books, calls={"old": "a"}),
+        partial(books, calls={"old": "b"}),
+        "a undo-b",
+        is_cancelled=True,
+        rolled_back="a undo-a",
     ),
     "leftover clean-up": Remedy(
         "call on_cancel(None, name='old')",

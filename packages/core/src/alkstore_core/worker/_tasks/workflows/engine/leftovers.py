@@ -7,6 +7,7 @@ it stays, and is reported.
 from __future__ import annotations
 
 import json
+import logging
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
@@ -14,6 +15,7 @@ from alkstore_core._job_records.clean_ups import clean_up_key, is_set
 from alkstore_core._state.flows.holds import changes_key
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
+from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import LEFT_CLEAN_UPS_PART
 
 if TYPE_CHECKING:
@@ -25,6 +27,8 @@ SHOWN: Final = 100
 """The most leftover clean-ups that a job's timeline shows."""
 
 _DROPPED: Final = {"count": 0, "value": None}
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class _Stored(NamedTuple):
@@ -41,6 +45,7 @@ class Leftovers:
 
     def __init__(self, workflow: Any) -> None:
         self._workflow = workflow
+        self._has_warned = False
         self._stored: dict[str, _Stored] = {}
         self._unset: dict[str, _Stored] = {}
         self._used: set[str] = set()
@@ -121,7 +126,7 @@ class Leftovers:
             if not (key in renamed or is_expected) and len(left) < SHOWN:
                 label, problem = self._describe(key, each)
                 left[label] = problem
-                workflow.warn_once("workflow.clean_up_left", problem)
+        self._warn({k: v for k, v in left.items() if k not in workflow.peek(report)})
         values: dict[str, Any] = dict.fromkeys(sorted(renamed), _DROPPED)
         values[report] = left
         return [
@@ -129,6 +134,17 @@ class Leftovers:
             for key, value in values.items()
             if workflow.peek(key) != value
         ]
+
+    def _warn(self, unreported: dict[str, str]) -> None:
+        """Log the first of the leftovers that the timeline does not show yet, once in a run."""
+        if not unreported or self._has_warned:
+            return
+        self._has_warned, run = True, self._workflow.run
+        _log.warning(
+            "%s: job %d: %s",
+            *(run.route.executor.label, run.job.id, next(iter(unreported.values()))),
+            extra=job_event("workflow.clean_up_left", run.job, count=len(unreported)),
+        )
 
     def _describe(self, key: str, stored: _Stored) -> tuple[str, str]:
         """Return a leftover's name in the timeline, and the text of its warning."""
@@ -146,7 +162,7 @@ class Leftovers:
             cause = "an earlier run has stored under a name that this code has not set"
         return label, (
             f"a cancel would also run the clean-up {stored.task!r} that {cause}; call {removal} "
-            "at the point from which it must not run"
+            "just before the clean-up that replaces it, or if none does, where it stops applying"
         )
 
 
