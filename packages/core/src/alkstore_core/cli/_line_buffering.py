@@ -9,13 +9,12 @@ import sys
 
 def buffer_by_line() -> None:
     """Make the standard streams line-buffered, even if they are files or pipes."""
-    original = sys.__stdout__
-    if isinstance(original, io.TextIOWrapper) and not (
-        original.line_buffering or original.write_through
-    ):
-        _defer_errors(original)
-    # The application's replacement for `sys.stdout` may write to the original.
-    for stream in (sys.stdout, sys.stderr, original):
+    # The application's replacement for `sys.stdout` may forward to the original, so that is first.
+    for stream in (sys.__stdout__, sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper) and not (
+            stream.line_buffering or stream.write_through
+        ):
+            _defer_errors(stream)
         if reconfigure := getattr(stream, "reconfigure", None):
             with contextlib.suppress(OSError, ValueError):  # It is closed or detached.
                 reconfigure(line_buffering=True)

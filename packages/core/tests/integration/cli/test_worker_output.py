@@ -78,9 +78,10 @@ def test_a_replaced_stdout_is_line_buffered(start, tmp_path):
 
 
 @pytest.mark.slow
-def test_a_closed_pipe_does_not_fail_a_job_that_prints(start, tmp_path):
+@pytest.mark.parametrize("wrapping", ["", "sys.stdout = io.TextIOWrapper(sys.stdout.buffer)"])
+def test_a_closed_pipe_does_not_fail_a_job_that_prints(start, tmp_path, wrapping):
     """The job gets past its `print`, and the exit status still reports the pipe."""
-    (tmp_path / "shop.py").write_text(SHOP)
+    (tmp_path / "shop.py").write_text(SHOP + wrapping)
     reader, writer = os.pipe()
     os.close(reader)
     worker = start("worker", "shop:app", "--burst", stdout=writer)

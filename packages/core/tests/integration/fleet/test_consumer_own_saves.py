@@ -161,3 +161,19 @@ async def test_a_skip_just_before_its_own_save_frees_it(desk, first, clock, monk
         is_skipped.set()
         await wait_out(clock, LONG_S)
         await desk.has_handled(2)
+
+
+@in_memory
+async def test_it_becomes_a_dead_letter_without_rights_to_records(desk, first, monkeypatch):
+    """The consumer goes on, instead of repeating the event without a pause."""
+
+    async def denied(*_):
+        return False
+
+    monkeypatch.setattr(type(desk.store._runtime), "role_may", denied)
+    monkeypatch.delattr(f"{Controls.__module__}.was_passed")
+    desk.errors[1] = Fail("no")
+    async with desk.running(saving(desk), dead_letter="dead"):
+        await desk.has_handled(2)
+    assert desk.tried == [1, 2]
+    assert [each["offset"] for each in await desk.jobs("dead")] == [first]

@@ -5,6 +5,8 @@ import contextlib
 import dataclasses
 import functools
 import json
+from datetime import datetime
+from decimal import Decimal
 from ipaddress import IPv4Address
 from uuid import UUID, uuid4
 
@@ -141,6 +143,9 @@ class TestDigests(OnMemory):
             ({"a": 1, "b": 2}, {"b": 2.0, "a": 1}, False),
             ({0} | {8}, {8} | {0}, False),
             ([0, 8], [8, 0], True),
+            (Decimal("10.5"), Decimal("10.50"), False),
+            (Decimal(10**30), Decimal(10**30 + 1), True),
+            (*map(datetime.fromisoformat, ("2027-01-01T09:00Z", "2027-01-01T10:00+01:00")), False),
             ([Order(), Refund(), Card()], [Order(), Refund(), Card()], False),
             (Order(id=UUID(int=1)), {"items": [], "id": str(UUID(int=1))}, False),
             (Receipt(), Receipt(), False),

@@ -80,7 +80,9 @@ class TestUnawaited(OnMemory):
 
         async def flow(job):
             first, second = job.sleep("nap", 60), job.step("cancel", app.ref("x").cancel)
+            report = job.progress(1)
             await first
+            await report
             third, _ = job.step("third", int), await job.sleep("another nap", 60)
             await third
             return await second

@@ -81,7 +81,8 @@ def is_released(released: Released, job: Job) -> bool:
     behind the group's other jobs again.
     """
     entry = released.get(ref_of(job))
-    return entry is not None and entry[0] in {0, job.id}
+    # Release 0.8 stores the id even of a clean-up that is going to get another one.
+    return entry is not None and (entry[0] in {0, job.id} or has_expiry(job))
 
 
 async def locate(records: Records, refs: Iterable[str]) -> dict[str, Job]:

@@ -10,7 +10,8 @@ import functools
 import json
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
-from decimal import Decimal
+from datetime import UTC, datetime
+from decimal import Context, Decimal
 from typing import Any, Final, TypeAlias, get_origin
 
 import attrs
@@ -66,6 +67,11 @@ def _text(value: Any) -> str:
 
 def _leaf(value: object) -> str:
     kind: type = type(value)
+    # A database can return an equal amount or time in another form.
+    if isinstance(value, Decimal) and value.is_finite():
+        value = value.normalize(Context(prec=len(value.as_tuple().digits)))
+    elif isinstance(value, datetime) and value.utcoffset() is not None:
+        value = value.astimezone(UTC)
     # `text_of` omits a value that only pydantic can store, such as a URL.
     return text_of(value) if is_encodable(kind) else ascii(str(value))
 

@@ -15,6 +15,8 @@ from alkstore_core import App, Fail, TaskCancelled, TaskFailed, current_job
 from alkstore_core._job_records.clean_ups import replacement, undone_by
 from alkstore_core._state import keys
 from alkstore_core._state.flows import unstopped
+from alkstore_core._state.flows.releasing import is_released
+from alkstore_core._state.status import cancel
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.errors import DatabaseError
 from alkstore_core.fleet import Fleet
@@ -519,3 +521,15 @@ async def test_a_copy_has_no_further_attempts_and_can_be_claimed_before_its_expi
     waiting = evolve(job, expires_at=None, headers=json.loads(spec.headers))
     assert (spec.expires, spec.max_attempts, undone_by(waiting)) == (None, 2, [ref.id])
     assert replacement(waiting, must_wait=False).spec.expires == 2
+
+
+@on_memory
+async def test_the_copy_stands_for_the_job_that_it_has_replaced(hotel):
+    """A cancel has read the job before that, and a group of release 0.8 has stored its id."""
+    copy = await stored_job(hotel.store, ref := await hotel.release.using(expires=60).enqueue())
+    old = evolve(copy, id=copy.id + 1, headers={**copy.headers, "alkstore-undoes": ref.id})
+    assert is_released({ref.id: [copy.id]}, old)
+    assert await cancel(Records(hotel.store), old) == "requested"
+    async with running(hotel.app):
+        await reaches(ref, state="cancelled")
+    assert hotel.events == []

@@ -159,3 +159,22 @@ async def test_zones_that_do_not_fit_do_not_fail_the_job(site, how, monkeypatch)
     """The defaults are still saved, with their offsets."""
     monkeypatch.setattr(layout, "MAX_JOB_BYTES", 20_000)
     await received(site, how, list[Approval], [{}] * 150)
+
+
+@on_memory
+@both_ways
+@pytest.mark.parametrize("converts", [False, True])
+async def test_a_constructor_that_needs_the_zone_gets_a_warning(site, caplog, how, converts):
+    """The remedy gives nine o'clock, and an attribute that is new each time does not count."""
+
+    @dataclasses.dataclass
+    class InUtc:
+        at: datetime = dataclasses.field(default_factory=now)
+
+        def __post_init__(self):
+            at = self.at.astimezone(BERLIN) if converts else self.at
+            self.token, self.due = uuid.uuid4(), reminder(at).astimezone(UTC)
+
+    value, _ = await received(site, how, InUtc, {})
+    assert (value.due.astimezone(BERLIN).hour == 9) == converts
+    assert ("sees only the offset" in caplog.text) != converts
