@@ -182,6 +182,15 @@ async def books(job, order, *, calls):
     await job.wait_for("never")
 
 
+async def inherits(job, order, *is_successor, calls):
+    """Pass those clean-ups to a successor, which sets them again."""
+    if is_successor:
+        await books(job, order, calls=calls)
+    job.continue_with(order.successor(1))
+    for name, what in calls.items():
+        job.on_cancel(what and order.undo(what), name=name)
+
+
 async def hands_over(job, order, *is_successor, decides=False):
     """Continue with a clean-up."""
     job.on_cancel(order.undo("a"))
@@ -306,6 +315,20 @@ REMEDIES = {
         rolled_back="a b undo-b",
     ),
     "renamed clean-up": Remedy(
+        "Change nothing else about it",
+        partial(books, calls={"old": "a"}),
+        partial(books, calls={"new": "a"}),
+        "a undo-a",
+        is_cancelled=True,
+    ),
+    "inherited clean-up": Remedy(
+        "just before you set the new one",
+        partial(inherits, calls={"old": "a"}),
+        partial(inherits, calls={"old": None, "new": "a"}),
+        "a undo-a",
+        is_cancelled=True,
+    ),
+    "removed old name": Remedy(
         "just before you set the new one",
         partial(books, calls={"old": "a"}),
         partial(books, calls={"old": None, "new": "a"}),
