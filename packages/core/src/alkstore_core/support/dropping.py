@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import functools
 from collections.abc import Callable
 from types import FunctionType, MethodType
@@ -11,9 +12,15 @@ F = TypeVar("F")
 Report: TypeAlias = Callable[[], object]
 
 
-def if_dropped(method: F, reporter: Callable[[Any], Report | None]) -> F:
-    """Wrap an async method. `reporter` gets the instance, and returns what to call, if anything."""
-    return cast("F", _WatchedMethod(method, reporter))
+def if_dropped(
+    method: F, reporter: Callable[[Any], Report | None], *, as_function: bool = False
+) -> F:
+    """Wrap an async method. `reporter` gets the instance, and returns what to call, if anything.
+
+    `as_function` decides whether a mock with `autospec` records `self`, so it must not change for a
+    method that has been released.
+    """
+    return cast("F", (_WatchedFunction if as_function else _WatchedMethod)(method, reporter))
 
 
 class _Call:
@@ -35,16 +42,10 @@ class _WatchedMethod:
         self._run = run
         self._method = method
         self._reporter = reporter
-        functools.update_wrapper(self, method)
-
-    @property  # type: ignore[misc]
-    def __class__(self) -> type:
-        return FunctionType  # For any other class, `autospec` would expect `self` as an argument.
-
-    def __getattr__(self, name: str) -> Any:
         # Frameworks await a callable only if `inspect.iscoroutinefunction` accepts it, which needs
-        # the function's attributes. Python 3.11 has no `inspect.markcoroutinefunction`.
-        return getattr(self._method, name)
+        # these attributes. Python 3.11 has no `inspect.markcoroutinefunction`.
+        copied = ("__code__", "__defaults__", "__kwdefaults__", "__annotations__")
+        functools.update_wrapper(self, method, (*functools.WRAPPER_ASSIGNMENTS, *copied))
 
     def __get__(self, instance: object, owner: type | None = None) -> Any:
         return self._method if instance is None else MethodType(self, instance)
@@ -53,3 +54,15 @@ class _WatchedMethod:
         if (report := self._reporter(instance)) is None:
             return self._method(instance, *args, **kwargs)
         return self._run(_Call(report), instance, args, kwargs)
+
+
+class _WatchedFunction(_WatchedMethod):
+    @property  # type: ignore[misc]
+    def __class__(self) -> type:
+        return FunctionType
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._method, name)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return copy.copy, (self._method,)  # A copy or a pickle is the plain function.

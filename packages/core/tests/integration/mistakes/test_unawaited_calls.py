@@ -1,6 +1,7 @@
 """A call that writes logs an error if it is never awaited."""
 
 import asyncio
+import copy
 import functools
 import gc
 import inspect
@@ -114,6 +115,14 @@ class TestUnawaited(OnMemory):
             await app.ref("x").cancel()
         cancel.assert_awaited_once_with(app.ref("x"))
         assert inspect.iscoroutinefunction(functools.partial(app.send, "t"))
+        assert copy.deepcopy(app.send.__func__) is App.send
+
+    async def test_mock_of_enqueue_does_not_record_the_task(self, app):
+        """Tests that were written for release 0.8 rely on that."""
+        task = app.task(name="t")(lambda cents: cents)
+        with mock.patch.object(type(task), "enqueue", autospec=True) as enqueue:
+            await task.enqueue(5)
+        assert enqueue.call_args.args == (5,)
 
 
 def required_arguments(method):
