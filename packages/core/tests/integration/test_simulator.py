@@ -85,10 +85,38 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
 def test_planted_bugs_are_caught():
     """Bugs are planted that lose, repeat or reorder messages, show an older value, miss a job in a
     hand-over, get a clean-up wrong or start it at the wrong time, let a chain outlive its cancel,
-    reorder a group, give a repeated request another job, or replace a dead job. For each, a seed
-    fails with the bug and not without it.
+    reorder a group, give a repeated request another job, replace a dead job, or misreport what a
+    deploy leaves behind. For each, a seed fails with the bug and not without it.
     """
-    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 25
+    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 34
+
+
+def test_resumed_branch_does_not_store_an_older_value_of_its_sibling(tmp_path):
+    """A deploy adds calls of `publish`, and a worker is killed during a step in a race. That step
+    resumes before its sibling has been replayed. The published value does not go back.
+    """
+    publishing = [{"do": "publish", "repeats_in": 2, "name": 4}, {"do": "sleep", "name": 6}]
+    inner = {"do": "race", "branches": [publishing], "name": 10}
+    step = {"do": "step", "takes": 1, "name": 11}
+    body = [
+        {"do": "race", "branches": [[inner], [step]], "name": 14},
+        {"do": "receive", "target": "b", "name": 29},
+    ]
+    events = [
+        {"do": "begin", "job": "j0"},
+        {"do": "send", "job": "j0", "target": "b", "moment": "end"},
+        {"do": "copy"},
+        {"do": "send", "after": 0.3, "job": "j1", "target": "a"},
+        {"do": "deploy", "version": 2},
+        {"do": "trap", "when": "after", "effect": "kill"},
+        {"do": "trap", "after": 0.05, "when": "after"},
+        {"do": "cancel", "job": "j0", "how": "parent", "moment": "step", "loses": "kill"},
+    ]
+    tasks = {"talk": {"body": body, "times": 3, "options": {"visibility_timeout": 6}}}
+    (path := tmp_path / "scenario.py").write_text(
+        repr({"seed": 406, "tasks": tasks, "events": events})
+    )
+    assert "1 of 1" in simulate("--replay", path, "--no-shrink")
 
 
 KINDS = {

@@ -9,7 +9,8 @@ from typing import NamedTuple
 from alkstore_core.support.stored_names import INBOX_PREFIX, STEP_PREFIX, UNREAD_PREFIX
 from simulator.check_logs import _BUGS
 
-from .program import CLEAN_UP, HAND_OVER, Talk, chain_of, successors
+from .changes import ROUND, SHORTER, change_of
+from .program import HAND_OVER, Talk, chain_of, successors
 
 
 class Message(NamedTuple):
@@ -44,14 +45,24 @@ def is_in_inbox(row):
     return row["key"].startswith(INBOX_PREFIX) and not row["owner"]
 
 
+def has_settled(run):
+    """Return whether a run has led to a wait or to success."""
+    claim = run.claim
+    waits = run.ending == "suspended" and claim.action == "release" and claim.settlement.wait
+    succeeds = claim.action == "ack" and run.job.state == "succeeded"
+    return claim.is_saved and not claim.is_held and (waits or succeeds)
+
+
 def note_settled_values(talk):
     """Record that the values of the runs that have led to a wait or to success must be stored."""
-    for run in talk.runs:
-        claim = run.claim
-        waits = run.ending == "suspended" and claim.action == "release" and claim.settlement.wait
-        succeeds = claim.action == "ack" and talk.state == "succeeded"
-        if claim.is_saved and not claim.is_held and (waits or succeeds):
-            talk.must_show(run.value)
+    for run in filter(has_settled, talk.runs):
+        talk.must_show(run.value)
+
+
+def dropped_messages(history, records):
+    """Return the job of each message that is kept as dropped, by the message's value."""
+    found = _stored(history, records, UNREAD_PREFIX)
+    return {fields["value"]: talk for talk, fields in found if fields["state"] == "dropped"}
 
 
 def check_conversations(history, sent, clean_ups, records):
@@ -59,18 +70,25 @@ def check_conversations(history, sent, clean_ups, records):
     _assign_clean_ups(history, clean_ups)
     yield from _fates(history, sent, records)
     yield from _set_aside(history, records)
-    yield from _order(history, sent)
+    dropped = dropped_messages(history, records)
+    yield from _order(history, [each for each in sent if each.value not in dropped])
     for talk in history.jobs.values():
         yield from _closing(history, talk, sent)
         yield from _signals(history, talk, records)
         yield from _ending(history, talk)
     for claim in history.all_claims:
-        if claim.is_held and "message has the wrong type" not in claim.settlement.error:
+        if claim.is_held and not _may_be_held(claim):
             yield "held", f"{history.jobs.get(claim.ref)} is {claim.settlement.error}"
     for worker in history.workers:
         for record in worker.records:
             if record.exc_info and isinstance(record.exc_info[1], _BUGS):
                 yield f"log {record.event}", f"{worker} logged {record.exc_info[1]!r}"
+
+
+def _may_be_held(claim):
+    reason = claim.settlement.error
+    is_shorter = change_of(claim.worker) == "shorten" and "before the saved" in reason
+    return is_shorter or "message has the wrong type" in reason
 
 
 def _stored(history, records, prefix, *, signals=False):
@@ -94,16 +112,26 @@ def _set_aside(history, records):
         if fields["state"] == "discarded":
             if isinstance(value, int):
                 yield "lost message", f"{value} has the right type, but was discarded"
+        elif fields["state"] == "dropped":
+            if all(change_of(run.worker) != "declare" for run in talk.runs):
+                yield "lost message", f"{talk} has dropped {value} without a declaration"
         elif _successors_of(history, talk) or _closed_at(talk, fields["topic"]) < math.inf:
             yield "lost message", f"{talk} has continued or closed, but left {value} unread"
 
 
+def _has_skipped(history, talk, receive, dropped):
+    """Return whether a job has ended without a message that a later round had received."""
+    if talk.state == "succeeded":
+        return change_of(history.claims[talk.id][-1].worker) in SHORTER
+    return receive.message in dropped
+
+
 def _fates(history, sent, records):
     """Check that each accepted message is received or set aside once, and no other is."""
-    fates = defaultdict(list)
+    fates, dropped = defaultdict(list), dropped_messages(history, records)
     for talk in history.jobs.values():
         for at, each in talk.receives.items():
-            if each.message:
+            if each.message and not (at >= ROUND and _has_skipped(history, talk, each, dropped)):
                 fates[talk.key, each.node["target"], each.message].append(f"{talk} at {at}")
                 if not each.is_handled and talk.state == "succeeded":
                     yield "lost in a race", f"{talk} took {each.message} at {at}, and dropped it"
@@ -203,9 +231,7 @@ def _ending(history, talk):
         yield "ending", f"{talk} is {talk.state}"
     if talk.state == "succeeded" and all(run.ending != "returned" for run in talk.runs):
         yield "ending", f"{talk} has succeeded, but no run returned"
-    for lane, named in talk.named.items():
-        floor = 0 if CLEAN_UP + lane in talk.undone else talk.floors.get(CLEAN_UP + lane, 0)
-        allowed = [each for at, each in named.items() if at >= floor]
-        allowed = allowed if talk.state == "cancelled" else [[]]
+    for lane in talk.named:
+        allowed = talk.possible_clean_ups(lane) if talk.state == "cancelled" else [[]]
         if (ran := [each.position for each in talk.clean_ups if each.lane == lane]) not in allowed:
             yield "clean-up", f"{talk} is {talk.state}, and {lane} ran {ran}, not one of {allowed}"

@@ -9,6 +9,8 @@ import random
 from simulator.engine import OUTAGES
 from simulator.model import walk
 
+from .changes import add_change
+
 TALK = "talk"
 VISIBILITY_S = 6
 _HOWS = ["ref", "ref", "chain", "chain", "parent", "parent", "parent", "queue", "bulk", "pending"]
@@ -17,7 +19,10 @@ _FAULTS = ["kill", "crash", "stop", "freeze", "outage", "deploy", "jump", "copy"
 
 def generate_conversations(seed, without=(), _always=()):
     """Return the scenario of a seed."""
-    return {"seed": seed, **_Generator(random.Random(seed), without).scenario()}
+    scenario = {"seed": seed, **_Generator(random.Random(seed), without).scenario()}
+    if "deploy" not in without:
+        add_change(seed, scenario["tasks"][TALK], scenario["events"])
+    return scenario
 
 
 class _Generator:

@@ -22,8 +22,11 @@ from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.receivers import Receivers
 from alkstore_core.worker._tasks.strays import Strays
 from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
+from alkstore_core.worker._tasks.workflows.engine.leftovers import Leftovers
 from alkstore_core.worker._tasks.workflows.engine.messages import _take
 from alkstore_core.worker._tasks.workflows.engine.step_calls import _run
+from alkstore_core.worker._tasks.workflows.strict.dropped_messages import with_dropped
+from alkstore_core.worker._tasks.workflows.strict.past import Past
 from simulator.databases import Memory
 from simulator.scenarios import generate_burst
 from simulator.simulation import simulate
@@ -44,31 +47,43 @@ BUGS = [
     # It runs twice for a waiting job, never for a running one, or with its first arguments.
     ("clean-up", 34, end_conversations, "clean_ups +=", "clean_ups += clean_up_jobs(job, page) +"),
     ("clean-up", 27, Conversation.with_writes, "jobs = clean_up_jobs", "clean_up_jobs"),
-    ("clean-up", 8, Conversation._writes, "stored.value == value", "'name' not in value"),
+    ("clean-up", 20, Conversation._writes, "stored.value == value", "'cancel' in key"),
     # All names share one clean-up.
     ("clean-up", 34, Conversation.set_clean_up, ".ref, name)", ".ref)"),
     # It does not wait: at all, for a step's thread, for a plain function, or for a running child.
-    ("early clean-up", 27, CleanUpGate.too_early, "if work :=", "if work := None and"),
+    ("early clean-up", 27, CleanUpGate.too_early, "work = search", "work = None and search"),
     ("early clean-up", 27, _run, "if host.strays", "if False"),
     ("early clean-up", 240, TaskExecutor._plain, "if may_be_undone", "if False and may_be_undone"),
     ("early clean-up", 153, busy_children, "in jobs", "in ()"),
     # It does not wait for a predecessor's thread.
     ("early clean-up", 330, clean_up_jobs, ", inbox_of(cancelled)", ""),
     # The lease of a thread that has returned is left to expire.
-    ("late clean-up", 44, Strays._update, "in ended for", "in () for"),
+    ("late clean-up", 53, Strays._update, "in ended for", "in () for"),
     # A cancel makes no request for the chain, or a successor does not look for it.
     ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
     ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None or", ""),
     ("chain cancel", 58, Chain._cancel, "return latest.goes_on", "return False"),
     ("stale cancel", 164, redrive, "request_keys(job)", "[]"),
     ("chain status", 66, Chain._status, "status.finished and latest.goes_on", "False"),
-    ("unread signal", 75, report_signals, "in ended", "in ()"),
+    ("unread signal", 89, report_signals, "in ended", "in ()"),
     # A wait in the worker takes a message of another topic.
     ("lost message", 8, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
     # A key names the job that its message would have started, and not the one that it reached.
     ("repeated request", 618, KeyedMessage._once, '"ref": ref', '"ref": mark.version'),
     # A message takes the unique key from a dead job, as an enqueue does.
     ("replaced state", 618, KeyedMessage.write, "is None:", _REPLACE_DEAD_JOB),
+    # A renamed clean-up stays, and a removed one is dropped or not reported.
+    ("clean-up", 181, Leftovers.after_replay, "sorted(renamed)", "()"),
+    ("clean-up", 50, Leftovers.after_replay, "sorted(renamed)", "self._unset"),
+    ("hidden leftover", 8, Leftovers.after_replay, "left[label] =", "_ ="),
+    ("silent leftover", 8, Leftovers.after_replay, "self._warn", ""),
+    # A shorter loop is not held, or its messages are not kept or not reported.
+    ("lost message", 12, Past.check_return, "workflow.hold(", "workflow and ("),
+    ("lost message", 3, with_dropped, ", *copies", ""),
+    ("silent drop", 3, with_dropped, "_warn(", "("),
+    # An inherited clean-up counts as left, or a message of a held job as dropped.
+    ("false warning", 58, Leftovers.after_replay, "is_expected =", "is_expected = False and"),
+    ("false warning", 12, with_dropped, "past.has_skipped(name)", "True"),
     # An acknowledgement releases the last job that the worker has read ahead.
     ("group order", 12, Lookahead.with_next, "in line if", "in line[::-1] if"),
 ]

@@ -21,6 +21,7 @@ from simulator.failovers import if_lost
 from simulator.loop import PROCESS
 from simulator.model import walk
 
+from .changes import ROUND, SHORTER, change_of, later_rounds
 from .generating import TALK
 
 CLEAN_UP = "clean-up of "
@@ -86,6 +87,25 @@ class Talk(Job):
 
     def __str__(self):
         return f"job {self.key}.{self.number}"
+
+    @property
+    def is_shortened(self):
+        """Whether a run with the shorter loop may have gone back to the first round's values."""
+        return any(change_of(r.worker) in SHORTER and not r.claim.is_held for r in self.runs)
+
+    def may_go_back(self, name):
+        """Return whether a redrive or a deploy excuses an older value."""
+        return self.is_shortened or bool(self.redrives and name in self.undone)
+
+    def possible_clean_ups(self, lane):
+        """Return each list of positions that a cancel may run for a lane."""
+        name = CLEAN_UP + lane
+        floor = 0 if name in self.undone or self.is_shortened else self.floors.get(name, 0)
+        found = [each for at, each in self.named[lane].items() if at >= floor]
+        if name in self.undone and any(change_of(run.worker) == "rename" for run in self.runs):
+            # The old name keeps a call that the redriven job has not reached again.
+            found += [old + new for old in found for new in found if old != new]
+        return found
 
     def must_show(self, values):
         """Record that these values, or later ones, are stored."""
@@ -153,6 +173,7 @@ class Interpreter:
             talk, self._worker, self._job.attempt, *times, claim, self._task.get("plain"), value={}
         )
         talk.runs.append(self._run)
+        self._change = change_of(self._worker)
         self._offset = self._count = 0
         self._unwound = set()
         """The lanes in which an error or a lost race has run a `finally` block."""
@@ -175,9 +196,11 @@ class Interpreter:
     async def run(self):
         talk, run = self._talk, self._run
         self._note("starts")
+        for name in later_rounds(self._task) if self._change == "declare" else ():
+            self._job.changed(name)
         try:
-            for turn in range(self._task.get("times", 1)):
-                self._offset = 1000 * turn
+            for turn in range(1 if self._change in SHORTER else self._task.get("times", 1)):
+                self._offset = ROUND * turn
                 _handle(await self._block(self._task.get("body", []), "main"))
             if talk.number < successors(self._history, talk):
                 self._job.continue_with(self._worker.tasks[TALK].bind(talk.key, talk.number + 1))
@@ -303,6 +326,12 @@ class Interpreter:
 
     async def _on_cancel(self, node, at, lane):
         talk, name = self._talk, None if lane == "main" else lane
+        if self._change == "remove":
+            return
+        if self._task.get("change") == "rename":
+            name, old = (f"new {lane}", name) if self._change else (name, f"new {lane}")
+            if talk.number and self._task.get("passes_clean_up"):
+                self._job.on_cancel(None, name=old)  # An inherited one is never dropped.
         call = self._worker.tasks["clean_up"].bind(talk.key, talk.id, lane, at)
         for _ in self._repeats(node):
             self._job.on_cancel(None if node.get("clears") else call, name=name)

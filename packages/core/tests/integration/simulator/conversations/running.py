@@ -16,8 +16,10 @@ from simulator.check_stored_names import check_record_keys
 from simulator.ending import check_leftovers, read_outcomes
 from simulator.loop import outside
 
+from .changes import ROUND, change_of
 from .check_cancels import check_cancels
-from .checks import Message, check_conversations, is_in_inbox, note_settled_values
+from .check_changes import check_leftovers_shown, check_warnings
+from .checks import Message, check_conversations, dropped_messages, is_in_inbox, note_settled_values
 from .generating import TALK
 from .program import CLEAN_UP, chain_of, function, successors, talk_of, unique_key
 from .repeating import RepeatingEvents
@@ -56,6 +58,7 @@ async def run_conversations(world, cleans_up):
     records, clean_ups = await world.stored_rows("records"), world.clean_ups
     history.violations += check_conversations(history, events.sent, clean_ups.values(), records)
     history.violations += check_cancels(history, clean_ups, events.cancels)
+    history.violations += check_warnings(history, records)
     await check_record_keys(world)
     if cleans_up and not history.violations:
         await check_leftovers(world)
@@ -143,6 +146,7 @@ class _Events(RepeatingEvents):
         names = {name for run in talk.runs for name in run.value} | {"main"}
         names = sorted(name for name in names if not name.startswith(CLEAN_UP))
         await asyncio.gather(*(self._read(talk, name) for name in names))
+        await check_leftovers_shown(self._world, talk)
 
     async def _read_chain(self, key):
         """Check a chain's status, and that its value is no older than that of any of its jobs."""
@@ -156,7 +160,7 @@ class _Events(RepeatingEvents):
         if any(talk.is_deleted for talk in self._chain(key)):
             return  # A chain's values are found only while its last job has a status.
         for talk, floor in floors.items():
-            if value < floor and not (talk.redrives and "main" in talk.undone):
+            if value < floor and not talk.may_go_back("main"):
                 history.violate("older value", f"chain {key} shows {value} after {floor}")
         for talk in self._chain(key):
             talk.must_show({"main": value[1] * (talk.number == value[0])})
@@ -168,7 +172,7 @@ class _Events(RepeatingEvents):
             value *= number == talk.number  # Otherwise it is a successor's.
         if value != floor:
             self._history.note(f"client: get {name} of {talk} -> {value}")
-        if value < floor and not (talk.redrives and name in talk.undone):
+        if value < floor and not talk.may_go_back(name):
             self._history.violate("older value", f"{talk} shows {name} = {value} after {floor}")
         talk.must_show({name: value})
 
@@ -301,20 +305,27 @@ class _Events(RepeatingEvents):
                 work = functools.partial(discard_message, self._records, job)
                 await self.request(f"discard a message of {talk}", work)
 
+    async def shorten(self, event):
+        """Help the jobs until one has a message that a shorter loop would skip. Then deploy."""
+        for _ in range(30):
+            talks = await self._talks()
+            if any(at >= ROUND and e.message for t in talks for at, e in t.receives.items()):
+                break
+            await self._help(messages=1)
+        await self.deploy(event)
+
     # -- the end --------------------------------------------------------------------------
 
     async def finish(self):
-        """Redrive, discard and send until no job is left."""
+        """Roll back, redrive, discard and send until no job is left."""
         world, history = self._world, self._history
         await self.calm_down()
+        if any(change_of(worker) == "shorten" for worker in world.workers):
+            await self.apply({"do": "deploy", "version": 1, "after": 5})
+            await self.calm_down()
         began = history.now()
         while not history.violations:
-            await self.redrive({})
-            await self.discard({})
-            for talk in await self._talks():
-                for topic in self._starved_topics(talk):
-                    await self.send({"job": talk.key, "target": topic, "count": 2})
-            await asyncio.sleep(1)
+            await self._help(messages=2)
             if not (left := await world.stored_jobs() or await world.stored_jobs("dead_jobs")):
                 break
             runs = (run.began for talk in history.jobs.values() for run in talk.runs)
@@ -328,13 +339,23 @@ class _Events(RepeatingEvents):
                 break
             await asyncio.sleep(1)
 
-    def _starved_topics(self, talk):
+    async def _help(self, messages):
+        await self.redrive({})
+        await self.discard({})
+        for talk in await self._talks():
+            for topic in await self._starved_topics(talk):
+                await self.send({"job": talk.key, "target": topic, "count": messages})
+        await asyncio.sleep(1)
+
+    async def _starved_topics(self, talk):
         """Return the topics that a job needs. A needless message would hide a missed wake-up."""
         chain = self._chain(talk.key)
         is_cancelled = any(each.answer for job in chain for each in job.cancels)
         if is_cancelled and not any(job.redrives for job in chain):
             return []
         seen = {each.message for job in chain for each in job.receives.values()}
+        if any(job.is_shortened for job in chain):
+            seen.update(dropped_messages(self._history, await self._world.stored_rows("records")))
         unread = {m.topic for m in self.sent if m.to in chain and m.is_due and m.value not in seen}
         waits = [each.node for each in talk.receives.values() if each.ended is None]
         return sorted({node["target"] for node in waits if "timeout" not in node} - unread)
