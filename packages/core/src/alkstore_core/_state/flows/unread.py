@@ -23,6 +23,7 @@ from alkstore_core.support.stored_names import (
     RECHECK_PREFIX,
     SUCCESSOR_PART,
     UNREAD_PREFIX,
+    UNREAD_RECEIPT_PREFIX,
 )
 
 if TYPE_CHECKING:
@@ -69,7 +70,7 @@ async def is_set_aside(session: Session, version: str) -> bool:
 
 def _receipt_key(version: str) -> str:
     # A sender cannot find the copy, because it may not know which job of the chain was the last.
-    return f"{UNREAD_PREFIX}receipts/{version}"
+    return UNREAD_RECEIPT_PREFIX + version
 
 
 async def check_inboxes(records: Records, inboxes: Sequence[str], progress: Progress) -> set[str]:
