@@ -26,9 +26,12 @@ _FAULTS: Final = ("queue.dead", "queue.unserved", "queue.failing")
 
 @frozen
 class Subject:
-    """What a finding is about. For a task, `name` is the stored queue that has its jobs."""
+    """What a finding is about. For a task, `name` is the stored queue that has its jobs.
 
-    kind: Literal["queue", "outbox", "schedule", "stream", "database"]
+    For a worker, `name` is its host.
+    """
+
+    kind: Literal["queue", "outbox", "schedule", "stream", "database", "worker"]
     name: str
     task: str | None = None
     named_queue: str | None = None
@@ -82,6 +85,8 @@ class FleetFinding:
     """The ref of the job that it is about."""
     example_id: int | None = None
     """The id of the job that `detail` describes."""
+    workers: tuple[str, ...] = ()
+    """The `WorkerInfo.id` of each process that it names as the cause."""
 
     @property
     def is_fault(self) -> bool:
