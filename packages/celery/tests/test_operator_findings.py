@@ -45,3 +45,17 @@ def test_failing_and_hung_tasks_are_reported_until_they_recover(shop, command, m
     assert {"queue.failing", "job.slow"} <= {each["code"] for each in listed}
     shop.let_finish("export")
     until(has_recovered)
+
+
+def test_a_task_whose_calls_keep_dying_among_successes_is_a_warning(shop):
+    """Celery has acknowledged the failed calls, so the queue has no dead job to show for them."""
+
+    def dying():
+        for number in (1, 2, 3, "one"):
+            shop.send("add", 1, number)
+        return [e for e in SyncFleet(shop.store).findings(max_age=1) if e.code == "queue.dying"]
+
+    start(shop, "threads", "--without-mingle")
+    (found,) = until(dying)
+    assert (found.subject.label, found.severity) == ("add", "warning")
+    assert "unsupported operand" in found.text

@@ -156,12 +156,24 @@ class Attempt:
         if self._revoked:
             self._end("cancelled", request.id, self._revoked)
         else:
-            self._end("failed", request.id if request.acknowledged else None, error, trace)
+            task_id = request.id if request.acknowledged else None
+            # Celery accepts one class for `throws`, and a list until the task fails.
+            throws = request.task.throws or ()
+            is_expected = isinstance(error, tuple(throws) if isinstance(throws, list) else throws)
+            self._end("failed", task_id, error, trace, is_fault=not is_expected)
 
     def _ref(self, task_id: str | None) -> str | None:
         return ref_of_task(str(task_id)) if task_id and self._reports.retention else None
 
-    def _end(self, state: Any, task_id: str | None, error: Any = None, trace: str = "") -> None:
+    def _end(
+        self,
+        state: Any,
+        task_id: str | None,
+        error: Any = None,
+        trace: str = "",
+        *,
+        is_fault: bool = False,
+    ) -> None:
         """Report the first outcome. Without `task_id`, the task is still a pending or dead job."""
         if not self._has_ended:
             self._has_ended = True
@@ -173,4 +185,5 @@ class Attempt:
                 traceback=trace or "",
                 task=self._task,
                 run_time=self._run_time,
+                is_fault=is_fault,
             )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._attempts.deliberate import imposed_failure
 from alkstore_core._attempts.exceptions import Fail, Snooze
 
 if TYPE_CHECKING:
@@ -19,4 +20,4 @@ _NOT_REPEATED: Final = (
 
 def after_loss(job: Job) -> Fail | Snooze:
     """Return the exception that ends the attempt."""
-    return Fail(_NOT_REPEATED) if job.max_attempts == 1 else Snooze(0)
+    return imposed_failure(_NOT_REPEATED) if job.max_attempts == 1 else Snooze(0)

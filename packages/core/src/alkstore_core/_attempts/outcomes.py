@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from attrs import frozen
 
+from alkstore_core._attempts.deliberate import is_deliberate
 from alkstore_core._attempts.exceptions import Fail, Retry, Snooze
 from alkstore_core.errors import CodecError
 from alkstore_core.support.released_names import released_in
@@ -72,12 +73,15 @@ class Setback(NamedTuple):
     delay: int = 0
     used: int = 0
     """The attempts of a step that has given up, unless that has ended its job's attempt too."""
+    is_deliberate: bool = False
+    """Whether the application raised `Fail`."""
 
 
 def failure_of(error: BaseException | None, text: str, record: str) -> Setback:
     """Describe a failed attempt. A bare `Retry` may only poll for something."""
     is_bare = error is not None and error.__cause__ is None and error.__context__ is None
-    return Setback("failed", text, record, is_bare and issubclass(type(error), Retry))
+    is_requested = is_bare and issubclass(type(error), Retry)
+    return Setback("failed", text, record, is_requested, is_deliberate=is_deliberate(error))
 
 
 class Attempt(NamedTuple):

@@ -23,7 +23,7 @@ from django.db import connections
 from django.db.backends.signals import connection_created
 from django.db.models import Model
 
-from alkstore_core._attempts.exceptions import Fail
+from alkstore_core._attempts.deliberate import imposed_failure
 from alkstore_core._attempts.job_thread import JOB_THREAD
 from alkstore_core._store.joined import loop_is_running
 from alkstore_core.django._settings import tenant_attributes
@@ -106,7 +106,7 @@ class JobConnections:
         """Wrap a synchronous function that runs in the thread of `sync_to_async`."""
         tenants = {each: _attributes(each) for each in connections.all(initialized_only=True)}
         if any(each.in_atomic_block for each in tenants):
-            raise Fail(
+            raise imposed_failure(
                 "a plain function needs the job's connection, but that is inside an atomic() that "
                 "async code has opened; open it in the function, or use job.transaction"
             )
@@ -139,7 +139,7 @@ class JobConnections:
                 continue
             own = _tenant_of(connection)
             if own != wanted and own == self._inherited.get(connection, {}):
-                raise Fail(
+                raise imposed_failure(
                     f"the job set connection.{min(wanted)} in another thread, so this one would "
                     "use the wrong tenant; set it through sync_to_async in an async task, "
                     "directly in a plain task, or inside the function that runs the query"

@@ -1,192 +1,239 @@
-"""Find the work that starts again and again without ending: it keeps failing, or snoozing."""
+"""Read the facts about failing work, and report what `classify` makes of them."""
 
 from __future__ import annotations
 
+import json
 import shlex
+from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from attrs import evolve
 
 from alkstore_core._display.formatting import age, some
-from alkstore_core._state.flows.releasing import locate
-from alkstore_core._state.raised import RECENT_S
-from alkstore_core._state.statistics.history import Totals, read_series
-from alkstore_core._state.statistics.minutes import MINUTE, is_shared, queue_and_task
+from alkstore_core._state.statistics import minutes
+from alkstore_core._state.statistics.history import read_series
+from alkstore_core._state.statistics.minutes import is_shared, queue_and_task
 from alkstore_core._state.statistics.setbacks import (
     KEEP_S,
-    RECOVERED,
-    Failures,
-    first_line,
+    LOST_CLAIM,
+    merged,
     read_examples,
     read_setbacks,
 )
-from alkstore_core.fleet._findings import FleetFinding
+from alkstore_core.fleet._failure_facts import Facts
+from alkstore_core.fleet._failure_rules import MANY_RETRIES, classify
+from alkstore_core.fleet._findings import FleetFinding, Subject
+from alkstore_core.fleet._snooze_checks import check_snoozes
 from alkstore_core.support.names import backing_queue
+from alkstore_core.support.stored_names import WORKER_PREFIX
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Collection, Iterator, Mapping
 
-    from alkstore_core._state.statistics.setbacks import Snoozes
-    from alkstore_core.fleet._findings import Subject
+    from alkstore_core._state.statistics.setbacks import Reports
+    from alkstore_core.fleet._failure_rules import Dying, Failing, Verdict
     from alkstore_core.fleet._scope import Scope
+    from alkstore_core.fleet._worker_rules import BadWorker
     from alkstore_core.overview import QueueOverview
 
-FAILING_AFTER: Final = 5
-"""Fewer failed attempts are probably a passing fault."""
-FAILURES_PER_SUCCESS: Final = 1.5
-"""More than this are "most attempts". If each job fails once, failures lead by those in backoff."""
-MANY_RETRIES: Final = 100
-STEADY: Final = 20
-"""Fewer failures with a success between them may be unrelated."""
+_IF_EXPECTED: Final = (
+    "its function asks for these retries or catches these errors, as when it polls, so act only "
+    "if that is unusual"
+)
+_KEEP_CLAIMS: Final = (
+    "find what delays the heartbeats, such as a job that blocks the event loop, hangs beyond its "
+    "timeout or holds a database lock"
+)
 
 
-class _Spell(NamedTuple):
-    """The latest minutes of a history, in which most attempts have failed."""
+class _Case(NamedTuple):
+    """A task, queue or outbox with its verdict."""
 
-    first: int
-    last: int
-    """The last minute with a failure."""
-    failed: int
-    attempts: int
-    unit: str = "attempts"
+    subject: Subject
+    queue: QueueOverview | None
+    """Its counts, unless it shares a queue with other tasks."""
+    verdict: Verdict
+    example: str
+    """The key of the record of its commonest error."""
 
 
 async def check_setbacks(scope: Scope) -> list[FleetFinding]:
-    """Report the tasks, queues and outboxes whose jobs keep failing or snoozing."""
-    failures, snoozes = await read_setbacks(scope.records)
-    errors = await read_examples(scope.records, failures.values())
-    failing = await _check_failing(scope, failures, errors)
-    named = {_stored_queue(each.subject) for each in failing}
-    many = [n for n, q in scope.queues.items() if q.retrying >= MANY_RETRIES and n not in named]
-    retrying = [
-        _retrying(subject, scope.queues[name], errors.get(name, ""))
-        for name, subject in (await scope.subjects(many)).items()
-    ]
-    return failing + retrying + await _check_snoozes(scope, snoozes)
+    """Report the work that keeps failing or snoozing, and the workers that make it fail."""
+    reports = await read_setbacks(scope.records)
+    pids = await _read_pids(scope) if reports.failures else {}
+    facts, cases = await _read_facts(scope, reports, pids), []
+    for name, subject in (await scope.subjects(facts)).items():
+        example = report.example if (report := merged(facts[name].reports)) else ""
+        cases.append(_Case(subject, scope.queues.get(name), classify(facts[name]), example))
+    errors = await read_examples(scope.records, (key for each in cases for key in _examples(each)))
+    found = _bad_hosts(cases, pids, errors, scope.seen.at)
+    for case in cases:
+        if failing := case.verdict.failing:
+            found.append(_failing(case, failing, errors.get(case.example, ""), scope.seen.at))
+        if dying := case.verdict.dying:
+            found.append(_dying(case, dying, errors.get(dying.example, ""), scope.seen.at))
+    found += await _check_retrying(scope, cases, errors)
+    return found + await check_snoozes(scope, reports.snoozes)
 
 
-async def _check_failing(
-    scope: Scope, failures: Mapping[str, Failures], errors: Mapping[str, str]
-) -> list[FleetFinding]:
+async def _read_pids(scope: Scope) -> dict[str, int]:
+    return {
+        stored.key.removeprefix(WORKER_PREFIX): json.loads(stored.value)["pid"]
+        async for stored in scope.records.scan(WORKER_PREFIX)
+    }
+
+
+async def _read_facts(scope: Scope, reports: Reports, live: Collection[str]) -> dict[str, Facts]:
+    """Return the facts of each stored queue or `shared_name` that has had failures."""
+    queues, now = scope.queues, scope.seen.at
     # Supervisors and older workers count failures without describing them.
-    split = {queue_and_task(name)[0] for name in failures if is_shared(name)}
-    counted = [
-        n for n, q in scope.queues.items() if (q.retrying or q.stats.dead) and n not in split
-    ]
-    names, now = sorted({*failures, *counted}), scope.seen.at
+    split = {queue_and_task(name)[0] for name in reports.failures if is_shared(name)}
+    counted = {n for n, q in queues.items() if (q.retrying or q.stats.dead) and n not in split}
+    names = sorted({*reports.failures, *counted})
     series = await read_series(scope.records, names, now - KEEP_S, now) if names else {}
-    found = []
-    for name, subject in (await scope.subjects(names)).items():
-        queue = scope.queues.get(_stored_queue(subject))
-        minutes = {at: each for at, each in series[name].items() if at >= now - KEEP_S}
-        attempts = _find_spell(minutes, queue.stats.processing if queue else 0)
-        deaths = _find_deaths(minutes)
-        if not (spell := attempts or deaths):
-            continue
-        if _goes_on(latest := _latest(name, spell, failures.get(name), now), queue, now):
-            # Workflows that wait for days can die long before the first of them succeeds.
-            waiting = queue.stats.delayed - queue.retrying if queue else 0
-            most_die = deaths is not None and deaths.failed > waiting
-            is_expected = (latest.is_expected or not attempts) and not most_die
-            latest = evolve(latest, since=_since(spell, latest, minutes), is_expected=is_expected)
-            own = None if is_shared(name) else queue
-            found.append(_failing(scope, subject, spell, latest, own, errors.get(name, "")))
+    # Only the time before an outage tells it from polling, however long ago that is.
+    crowded = {n for n, q in queues.items() if q.retrying + q.stats.ready >= MANY_RETRIES}
+    if crowded := crowded.intersection(reports.failures):
+        series |= await read_series(scope.records, crowded, now - minutes.KEEP_S, now)
+    found = {}
+    for name in names:
+        found[name] = Facts(
+            now=now,
+            max_age=scope.max_age,
+            history=series[name],
+            reports=reports.failures.get(name, ()),
+            deaths=reports.deaths.get(name, ()),
+            live=live,
+            dead=None if is_shared(name) else 0,
+        )
+        if queue := queues.get(queue_and_task(name)[0] if is_shared(name) else name):
+            found[name] = evolve(
+                found[name],
+                due=queue.stats.ready + queue.stats.lapsed,
+                running=queue.stats.processing,
+                retrying=queue.retrying,
+                waiting=queue.stats.delayed - queue.retrying,
+                dead=None if is_shared(name) else queue.stats.dead,
+            )
     return found
 
 
-def _find_deaths(minutes: Mapping[int, Totals]) -> _Spell | None:
-    """Like `_find_spell` for whole jobs. Workflows can pass many waits and still all die."""
-    jobs = {at: Totals(succeeded=each.succeeded, failed=each.dead) for at, each in minutes.items()}
-    spell = _find_spell(jobs, 0)
-    return spell and spell._replace(unit="jobs that ended")
+def _examples(case: _Case) -> Iterator[str]:
+    yield case.example
+    yield from (each.report.example for each in case.verdict.bad_workers)
+    if case.verdict.dying:
+        yield case.verdict.dying.example
 
 
-def _find_spell(minutes: Mapping[int, Totals], running: int) -> _Spell | None:
-    """Go back through the minutes until successes lead, and stop where failures lead most."""
-    total, spell, lead, last = Totals(), None, 0.0, 0
-    for minute in sorted(minutes, reverse=True):
-        total.add(minutes[minute])
-        last = last or (minute if total.failed else 0)
-        # A workflow that has reached a wait has not failed, though it may succeed only weeks later.
-        passed = max(total.succeeded, total.started - total.failed - running)
-        excess = total.failed / FAILURES_PER_SUCCESS - passed
-        if excess <= -RECOVERED:
-            break
-        if excess > lead:
-            spell, lead = _Spell(minute, last, total.failed, total.failed + passed), excess
-    return spell if spell and spell.failed >= FAILING_AFTER else None
+def _bad_hosts(
+    cases: list[_Case], pids: Mapping[str, int], errors: Mapping[str, str], now: int
+) -> list[FleetFinding]:
+    """Report each host once, however many of its processes and tasks fail."""
+    hosts: dict[str, list[tuple[Subject, BadWorker]]] = defaultdict(list)
+    for case in cases:
+        for worker in case.verdict.bad_workers:
+            hosts[worker.report.host].append((case.subject, worker))
+    found = []
+    for host, pairs in hosts.items():
+        certain = [pair for pair in pairs if pair[1].is_warning]
+        subject, worst = max(certain or pairs, key=lambda pair: pair[1].period.failed)
+        subjects, workers = zip(*certain or pairs, strict=True)
+        ids = sorted({each.report.process for each in workers})
+        failed = sum(each.period.failed for each in workers)
+        since = min(each.since for each in workers)
+        numbers = ", ".join(str(pids[each]) for each in ids)
+        detail = f"processes {numbers} have" if len(ids) > 1 else f"process {numbers} has"
+        detail += f" failed {failed} of {sum(each.period.attempts for each in workers)} attempts"
+        detail += f" at {subject}" + (f" and {n} more" if (n := len(set(subjects)) - 1) else "")
+        detail += ", which other workers complete"
+        detail = _with_error(detail, errors.get(worst.report.example, ""))
+        advice = "stop that worker with SIGTERM, check its host and the version of its code, and "
+        advice += "redrive any dead jobs"
+        found.append(
+            FleetFinding(
+                subject=Subject("worker", host),
+                code="worker.failing",
+                severity="warning" if certain else "info",
+                text=f"a worker on {host!r} has been failing for {age(now - since)}: {detail}",
+                detail=detail,
+                count=failed,
+                since=since,
+                advice=advice if certain else f"unless you expect this, as in a deploy, {advice}",
+                workers=tuple(ids),
+            )
+        )
+    return found
 
 
-def _latest(name: str, spell: _Spell, reported: Failures | None, now: int) -> Failures:
-    """Return what is known of the last failure. Without a report, that is only its minute."""
-    # A minute counts what was written in it, which can be a little later than the failure.
-    if reported and reported.at >= spell.last - MINUTE:
-        return reported
-    at = min(spell.last + MINUTE - 1, now)
-    return Failures(
-        name=name,
-        since=at,
-        at=at,
-        successes=0,
-        is_final=True,
-        is_expected=True,  # The jobs may only poll.
-        pattern="",
-        pattern_count=0,
-        example="",
-    )
-
-
-def _since(spell: _Spell, latest: Failures, minutes: Mapping[int, Totals]) -> int:
-    """Return when the failures began. A worker knows the second, but only of its own attempts."""
-    if spell.failed < min(STEADY, spell.attempts):
-        return max(latest.since, spell.first)
-    succeeded = (at for at, each in minutes.items() if each.succeeded and at < spell.first)
-    is_stale = latest.since < min(max(succeeded, default=0) + MINUTE, spell.first - MINUTE)
-    return min(latest.at if is_stale else latest.since, spell.first + MINUTE - 1)
-
-
-def _goes_on(latest: Failures, queue: QueueOverview | None, now: int) -> bool:
-    """Return false if the jobs have recovered or are gone, or if their last death is past."""
-    if latest.successes >= RECOVERED:
-        return False
-    if queue and queue.retrying:
-        return True
-    if latest.is_final:
-        return now - latest.at < (MINUTE if latest.successes else RECENT_S)
-    is_retried = bool(queue and (queue.stats.ready or queue.stats.processing))
-    return is_retried and not latest.successes and now - latest.at < RECENT_S
-
-
-def _failing(
-    scope: Scope,
-    subject: Subject,
-    spell: _Spell,
-    latest: Failures,
-    queue: QueueOverview | None,
-    error: str,
-) -> FleetFinding:
-    since = latest.since
-    is_certain = latest.at - since >= scope.max_age and not latest.is_expected
-    text = f"{subject} has failed in {spell.failed} of its last {spell.attempts} {spell.unit}"
-    text += f", for {age(scope.seen.at - since)}"
-    retrying = queue if queue and queue.retrying else None
-    text += f", with {_retries(retrying)}" if retrying else ""
-    # A task that shares its queue cannot be paused alone, and a pause would stop the others too.
-    can_pause = subject.label == subject.name and not (queue and queue.paused)
-    advice = ", and until then pause it so that its jobs keep their attempts" if can_pause else ""
-    if not error:
-        advice += "; check the workers' logs, since another task may be crashing their processes"
+def _failing(case: _Case, failing: Failing, error: str, now: int) -> FleetFinding:
+    subject, queue, period = case.subject, case.queue, failing.period
+    text = f"{subject} has failed in {period.failed} of its last {period.attempts} {failing.unit}"
+    text += f", for {age(now - failing.since)}"
+    text += f", with {_retries(queue)}" if queue and queue.retrying else ""
+    text += ", although it used to succeed" if failing.cause == "outage" else ""
+    advice, commands = _remedy(case, failing, error)
     return FleetFinding(
         subject=subject,
         code="queue.failing",
-        severity="warning" if is_certain else "info",
-        text=f"{text}: {error}" if error else text,
+        severity="warning" if failing.is_warning else "info",
+        text=_with_error(text, error),
         detail=error,
-        count=spell.failed,
-        since=since,
-        advice=f"fix the cause{advice}",
-        commands=(f"pause {subject.operand}",) if can_pause else (),
+        count=period.failed,
+        since=failing.since,
+        advice=advice,
+        commands=commands,
     )
+
+
+def _remedy(case: _Case, failing: Failing, error: str) -> tuple[str, tuple[str, ...]]:
+    """Return the advice for failing work, and its commands."""
+    if case.verdict.bad_workers:
+        return _stop_workers(case), ()
+    if failing.cause == "expected":
+        return _IF_EXPECTED, ()
+    advice = _KEEP_CLAIMS if case.example == LOST_CLAIM else "fix the cause"
+    # A task that shares its queue cannot be paused alone, and a pause would stop the others too.
+    can_pause = case.subject.label == case.subject.name and not (case.queue and case.queue.paused)
+    if can_pause:
+        advice += ", and until then pause it so that its jobs keep their attempts"
+        advice += " (paused jobs still expire)"
+    if not error:
+        advice += "; check the workers' logs, since another task may be crashing their processes"
+    return advice, (f"pause {case.subject.operand}",) if can_pause else ()
+
+
+def _stop_workers(case: _Case) -> str:
+    first, *rest = sorted({each.report.host for each in case.verdict.bad_workers})
+    where = repr(first) + (f" and {some(len(rest), 'more host')}" if rest else "")
+    return f"stop the failing worker on {where}, since the others complete these jobs"
+
+
+def _dying(case: _Case, dying: Dying, error: str, now: int) -> FleetFinding:
+    text = f"jobs of {case.subject} keep dying, {dying.jobs} in {age(now - dying.since)}"
+    text += f" and the last {age(now - dying.at)} ago"
+    advice = "find what the dead jobs have in common, fix that and redrive them"
+    return FleetFinding(
+        subject=case.subject,
+        code="queue.dying",
+        text=_with_error(text, error),
+        detail=error,
+        count=dying.jobs,
+        since=dying.since,
+        advice=_stop_workers(case) if case.verdict.bad_workers else advice,
+        commands=(f"dead list {case.subject.operand}",),
+    )
+
+
+async def _check_retrying(
+    scope: Scope, cases: list[_Case], errors: Mapping[str, str]
+) -> list[FleetFinding]:
+    named = {_stored_queue(each.subject) for each in cases if each.verdict.failing}
+    many = [n for n, q in scope.queues.items() if q.retrying >= MANY_RETRIES and n not in named]
+    commonest = {each.subject: errors.get(each.example, "") for each in cases}
+    return [
+        _retrying(subject, scope.queues[name], commonest.get(subject, ""))
+        for name, subject in (await scope.subjects(many)).items()
+    ]
 
 
 def _retries(queue: QueueOverview) -> str:
@@ -200,7 +247,7 @@ def _retrying(subject: Subject, queue: QueueOverview, error: str) -> FleetFindin
         subject=subject,
         code="queue.retrying",
         severity="info",
-        text=f"{text}: {error}" if error else text,
+        text=_with_error(text, error),
         detail=error,
         count=queue.retrying,
         is_lower_bound=queue.is_retrying_partial,
@@ -209,42 +256,8 @@ def _retrying(subject: Subject, queue: QueueOverview, error: str) -> FleetFindin
     )
 
 
-async def _check_snoozes(scope: Scope, snoozes: list[Snoozes]) -> list[FleetFinding]:
-    """Report each queue's job that has kept snoozing for longest."""
-    old = [each for each in snoozes if scope.is_old(each.since) and each.queue in scope.queues]
-    jobs = await locate(scope.records, [each.ref for each in old if each.ref])
-    first: dict[str, Snoozes] = {}
-    for each in old:
-        stats, job = scope.queues[each.queue].stats, jobs.get(each.ref)
-        # A plain job has no ref to find it by, so ask only whether its queue has any job left.
-        is_gone = each.ref and not (job and job.died_at is None)
-        if not is_gone and (stats.ready or stats.delayed or stats.processing):
-            first.setdefault(each.queue, each)
-    found = []
-    for name, subject in (await scope.subjects(first)).items():
-        each = first[name]
-        detail = f"job {each.job_id} has snoozed at least {each.count} times"
-        detail += f" in {age(scope.seen.at - each.since)}"
-        if each.is_postponed and (job := jobs.get(each.ref)):
-            detail += f", as its worker cannot run it: {first_line(job.last_error or '')}"
-        more = f", and {some(each.jobs - 1, 'more job')} like it" if each.jobs > 1 else ""
-        found.append(
-            FleetFinding(
-                subject=subject,
-                code="job.snoozing",
-                severity="info",
-                text=f"{subject} does not finish: {detail}{more}",
-                detail=detail,
-                count=each.jobs,
-                is_lower_bound=True,
-                since=each.since,
-                advice="a snooze uses no attempt, so cancel the job if it waits in vain",
-                commands=(f"cancel {subject.operand} {each.job_id}",),
-                job=each.ref or None,
-                example_id=each.job_id,
-            )
-        )
-    return found
+def _with_error(text: str, error: str) -> str:
+    return f"{text}: {error}" if error else text
 
 
 def _stored_queue(subject: Subject) -> str:

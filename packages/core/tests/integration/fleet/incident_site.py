@@ -70,7 +70,10 @@ class Site:
 
         async def is_idle():
             counts = [await self.fleet.stats(queue) for queue in queues]
-            if any(each.processing for each in counts):
+            # A worker counts a success only once it has heard of the commit.
+            workers = (w for each in reporter._reporters.values() for w in each.workers)
+            saving = {run.job.queue for each in workers for run in each.runs if run.finished}
+            if any(each.processing for each in counts) or saving.intersection(queues):
                 return False
             if is_due := any(each.ready or each.lapsed for each in counts):
                 await self.clock.advance(1)  # The worker's polls follow the clock too.

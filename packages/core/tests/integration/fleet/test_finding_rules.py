@@ -26,7 +26,7 @@ from alkstore_core._state.statistics.history import Totals
 from alkstore_core._store.records import Records, record
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import FleetFinding, Subject
-from alkstore_core.fleet._failure_checks import _find_spell
+from alkstore_core.fleet._failure_facts import find_period
 from alkstore_core.prometheus import WorkerMetrics
 from alkstore_core.prometheus._families import findings_family
 from alkstore_core.worker import TaskFailed, Worker
@@ -73,7 +73,7 @@ async def storm(site, jobs=5, errors=DOWN, **options):
 
 
 @pytest.mark.parametrize(
-    ("minutes", "running", "spell"),
+    ("minutes", "running", "period"),
     [
         ([(0, 4, 4)], 0, None),
         ([(0, 5, 5)], 0, (0, 0, 5, 5)),
@@ -87,7 +87,7 @@ async def storm(site, jobs=5, errors=DOWN, **options):
         ([(0, 90, 90), (0, 0, 50)], 50, (0, 0, 90, 90)),
     ],
 )
-def test_most_attempts_of_the_latest_minutes_must_fail(url, minutes, running, spell):
+def test_most_attempts_of_the_latest_minutes_must_fail(url, minutes, running, period):
     """Each minute has successes, failures and starts. A start that has neither failed nor still
     runs is a workflow that waits, and counts like a success.
     """
@@ -95,8 +95,8 @@ def test_most_attempts_of_the_latest_minutes_must_fail(url, minutes, running, sp
         START + n: Totals(succeeded=succeeded, failed=failed, started=started)
         for n, (succeeded, failed, started) in enumerate(minutes)
     }
-    found = _find_spell(totals, running)
-    assert (found and (found.first - START, found.last - START, *found[2:4])) == spell
+    found = find_period(totals, running)
+    assert (found and (found.first - START, found.last - START, *found[2:4])) == period
 
 
 @pytest.mark.slow
@@ -529,7 +529,7 @@ async def test_a_process_that_waits_to_be_replaced_is_the_cause_of_a_backlog(sit
 
 
 @pytest.mark.slow
-async def test_a_few_deaths_among_many_waiting_workflows_are_no_warning(site):
+async def test_deaths_among_many_waiting_workflows_are_not_most_jobs(site):
     """None can have succeeded yet, so the only jobs that have ended are dead."""
 
     @site.app.workflow(name="t", max_attempts=1)

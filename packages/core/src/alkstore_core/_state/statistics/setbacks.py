@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import json
 import re
-from collections import Counter, defaultdict
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from collections import Counter
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 
 from attrs import asdict, evolve, fields_dict, frozen
 
@@ -35,7 +35,10 @@ RECOVERED: Final = 5
 """How many successes in a row show that a run of failures has ended."""
 LATE_S: Final = 60
 """A job is taken to have stopped snoozing if it has not done so again this long after its time."""
+LOST_CLAIM: Final = "lost-claim"
+"""Stands in for the key of an error's record, which an attempt without a claim cannot store."""
 
+_WITHOUT_RECORD: Final = {LOST_CLAIM: "the job's claim expired before its outcome was saved"}
 _LINE: Final = 200
 _LAST_ESCAPE: Final = re.compile(r"\\+\w{0,5}$")
 _NUMBER_OR_ID: Final = re.compile(r"\b[\w-]*\d[\w-]*")
@@ -60,6 +63,16 @@ class Failures:
     pattern_count: int
     example: str
     """The key of the record of such an error, or an empty text."""
+    # Release 0.8 reports none of the following.
+    is_deliberate: bool = False
+    """Whether the function mostly raises `Fail`."""
+    jobs: int = 0
+    """How many different jobs the latest failures had."""
+    process: str = ""
+    """The `WorkerInfo.id` of the worker."""
+    host: str = ""
+    minutes: Sequence[Sequence[int]] = ()
+    """What the process has last added to the history: each minute, followed by its `Totals`."""
 
 
 @frozen(kw_only=True)
@@ -78,37 +91,67 @@ class Snoozes:
     """How many of the queue's jobs keep snoozing."""
 
 
+@frozen(kw_only=True)
+class Deaths:
+    """The jobs of one name that have died on a worker, other than by a deliberate `Fail`."""
+
+    name: str
+    times: Sequence[Sequence[int]]
+    """For up to a minute each, the time of the first and of the last death, and their number."""
+    example: str
+    """The key of the record of the last error."""
+
+
+class Reports(NamedTuple):
+    """The setbacks of all workers."""
+
+    failures: dict[str, list[Failures]]
+    deaths: dict[str, list[Deaths]]
+    snoozes: list[Snoozes]
+    """The jobs that still snooze, oldest first."""
+
+
 def setbacks_record(
-    writer: str, failures: Sequence[Failures], snoozes: Sequence[Snoozes], now: int
+    writer: str,
+    failures: Sequence[Failures],
+    deaths: Sequence[Deaths],
+    snoozes: Sequence[Snoozes],
+    now: int,
 ) -> RecordWrite:
     """Build one worker's record."""
-    value = {"failures": [*map(asdict, failures)], "snoozes": [*map(asdict, snoozes)]}
+    value = {
+        "failures": [asdict(each, recurse=False) for each in failures],
+        "deaths": [asdict(each, recurse=False) for each in deaths],
+        "snoozes": [*map(asdict, snoozes)],
+    }
     ttl = max([KEEP_S, *(each.due + LATE_S - now for each in snoozes)])
     return record(SETBACKS_PREFIX + writer, value, ttl)
 
 
-async def read_setbacks(records: Records) -> tuple[dict[str, Failures], list[Snoozes]]:
-    """Return the failures of all workers by name, and the jobs that still snooze, oldest first."""
-    failures, snoozes = defaultdict(list), list[Snoozes]()
+async def read_setbacks(records: Records) -> Reports:
+    """Read the records of all workers, including those that have stopped."""
+    found = Reports({}, {}, [])
     async for stored in records.scan(SETBACKS_PREFIX):
         value = json.loads(stored.value)
         for each in value["failures"]:
-            failures[each["name"]].append(_decoded(Failures, each))
+            found.failures.setdefault(each["name"], []).append(_decoded(Failures, each))
+        for each in value.get("deaths", ()):
+            found.deaths.setdefault(each["name"], []).append(_decoded(Deaths, each))
         listed = (_decoded(Snoozes, each) for each in value["snoozes"])
-        snoozes += (each for each in listed if each.due + LATE_S > stored.read_at)
-    merged = {name: _merged(reports) for name, reports in failures.items()}
-    return merged, sorted(snoozes, key=lambda each: each.since)
+        found.snoozes.extend(each for each in listed if each.due + LATE_S > stored.read_at)
+    found.snoozes.sort(key=lambda each: each.since)
+    return found
 
 
-async def read_examples(records: Records, failures: Iterable[Failures]) -> dict[str, str]:
-    """Return the first line of the commonest error, by name, if its record still exists."""
-    names = {each.example: each.name for each in failures if each.example}
-    wanted, found = list(names), {}
+async def read_examples(records: Records, keys: Iterable[str]) -> dict[str, str]:
+    """Return the first line of each error whose record still exists, by key."""
+    found = dict(_WITHOUT_RECORD)
+    wanted = sorted({key for key in keys if key and key not in found})
     for start in range(0, len(wanted), PAGE):
         for stored, _ in await records.reader().get_previews(wanted[start : start + PAGE], READ):
             error = fields_of(stored.value)["error"]
             text = _start_of(error) if isinstance(error, TruncatedJson) else error
-            found[names[stored.key]] = first_line(text)
+            found[stored.key] = first_line(text)
     return found
 
 
@@ -127,8 +170,11 @@ def _start_of(truncated: str) -> str:
     return str(json.loads(_LAST_ESCAPE.sub("", truncated) + '"'))
 
 
-def _merged(reports: list[Failures]) -> Failures:
-    reports.sort(key=lambda each: each.at, reverse=True)
+def merged(reports: Sequence[Failures]) -> Failures | None:
+    """Return the latest of several workers' reports, with the commonest error of them all."""
+    if not reports:
+        return None
+    reports = sorted(reports, key=lambda each: each.at, reverse=True)
     latest = [each for each in reports if each.at >= reports[0].at - LATEST_S]
     counts = Counter[str]()
     for each in latest:
@@ -139,4 +185,4 @@ def _merged(reports: list[Failures]) -> Failures:
 
 def _decoded(kind: type[T], value: dict[str, Any]) -> T:
     """Leave out the fields that a later release has added."""
-    return kind(**{name: value[name] for name in fields_dict(kind)})  # type: ignore[arg-type]
+    return kind(**{name: value[name] for name in fields_dict(kind) if name in value})  # type: ignore[arg-type]

@@ -18,6 +18,7 @@ from alkstore_core._state.statistics.failures import (
 )
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.run_times import RunTimes
+from alkstore_core._state.statistics.setbacks import LOST_CLAIM
 from alkstore_core.support.names import is_queue_of
 from alkstore_core.worker._loop.reporting.setbacks import Setbacks
 
@@ -133,10 +134,32 @@ class Activity:
                     totals.wait_max = wait
 
     def succeeded(self, run: Run) -> None:
-        """Count a successful attempt and its run time."""
-        queue = run.route.queue
-        self.totals[queue].succeeded += 1
-        self.run_times[queue].count(self.mark() - run.began_at)
+        """Count the run time of a successful attempt. The success counts once it is `saved`."""
+        run.tally = "succeeded"
+        self.run_times[run.route.queue].count(self.mark() - run.began_at)
+
+    def saved(self, runs: list[Run], late: int) -> None:
+        """Count the successes of a committed batch, in which `late` claims were not valid."""
+        if late:
+            # The engine does not say which. A claim that had time left has ended with a cancel.
+            for run in sorted(runs, key=lambda run: run.until)[:late]:
+                if run.begun and run.until <= self.mark():
+                    self.expired(run)
+        for run in runs:
+            if run.tally == "succeeded":
+                self.totals[run.route.queue].succeeded += 1
+
+    def expired(self, run: Run) -> None:
+        """Count an attempt whose claim has expired as failed, unless it already is."""
+        if run.tally == "failed":
+            return
+        run.tally, job = "failed", run.job
+        setback = Setback("failed", LOST_CLAIM, LOST_CLAIM)
+        is_final = job.attempts >= job.max_attempts
+        self.totals[job.queue].failed += 1
+        self.setbacks.failed(job.queue, job, setback, self.mark(), is_final=is_final)
+        if is_final:
+            self.setbacks.died(job.queue, setback, self.mark())
 
     def ended(self, run: Run, decision: Decision, error: BaseException | None) -> None:
         """Count a finished attempt. If it failed, keep its traceback for the reporter to write.
@@ -149,15 +172,21 @@ class Activity:
         failed_steps = self._count_steps(run, outcome)
         if outcome == "acked":
             self.succeeded(run)
+            if decision.outcome is Outcome.SETTLED:
+                self.saved([run], 0)
         elif outcome in {Outcome.RETRIED, Outcome.DEAD}:
             self.run_times[job.queue].count(self.mark() - run.began_at)
+            has_expired, run.tally = run.tally == "failed", "failed"
             # A job that dies of its step's error has not failed a second time.
-            is_counted = bool(failed_steps) and issubclass(type(error), Unhandled)
+            is_counted = has_expired or (bool(failed_steps) and issubclass(type(error), Unhandled))
             is_dead, key = outcome == Outcome.DEAD, self._keep_error(run, decision, outcome)
             self.totals[job.queue].add(Totals(failed=int(not is_counted), dead=int(is_dead)))
+            setback = failure_of(error, decision.message, key)
             if not is_counted:
-                setback = failure_of(error, decision.message, key)
-                self.setbacks.failed(job.queue, setback, self.mark(), is_final=is_dead)
+                self.setbacks.failed(job.queue, job, setback, self.mark(), is_final=is_dead)
+            # A handler that calls `JobHandle.fail` itself does so on purpose.
+            if decision.outcome is Outcome.DEAD and not has_expired:
+                self.setbacks.died(job.queue, setback, self.mark())
         elif decision.requested and _is_snooze(error):
             kind: Any = "postponed" if issubclass(type(error), Postponed) else "snoozed"
             self.setbacks.snoozed(job, Setback(kind, delay=decision.delay), self.mark())
@@ -189,7 +218,9 @@ class Activity:
             if each.kind == "failed":
                 totals.failed += 1
                 setback = each._replace(used=0) if has_failed else each
-                self.setbacks.failed(run.job.queue, setback, mark, is_final=bool(each.used))
+                self.setbacks.failed(
+                    run.job.queue, run.job, setback, mark, is_final=bool(each.used)
+                )
             elif each.kind == "snoozed":
                 self.setbacks.snoozed(run.job, each, mark)
             else:

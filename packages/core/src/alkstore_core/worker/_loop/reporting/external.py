@@ -66,6 +66,7 @@ class _Ended(NamedTuple):
     traceback: str
     task: str | None = None
     run_time: float | None = None
+    is_fault: bool = False
 
 
 class ExternalWorker:
@@ -136,17 +137,20 @@ class ExternalWorker:
         traceback: str = "",
         task: str | None = None,
         run_time: float | None = None,
+        is_fault: bool = False,
     ) -> None:
         """Count the outcome of a job, which need not have started.
 
         The job is kept under `ref`, which has 32 hexadecimal digits. Leave that out if the job
         will run again or becomes a dead job. With `task`, the outcome counts for that task as well
         as for the queue. `run_time` is in seconds, and is by default the time since `started`.
-        A failure without an `error` is a retry that the task has asked for.
+        A failure without an `error` is a retry that the task has asked for. Set `is_fault`
+        if the job has failed for good, with an error that its task does not expect.
         """
         began = self._running.get(id(job), (job, None))[1]
         text = None if error is None else storable_error(error)
-        end = _Ended(job, state, began, self._store.mark(), ref, text, traceback, task, run_time)
+        at = self._store.mark()
+        end = _Ended(job, state, began, at, ref, text, traceback, task, run_time, is_fault)
         if self._unsaved_bytes > MAX_UNSAVED_BYTES:
             end = end._replace(job=evolve(job, payload=b""), ref=None)
             self._dropped += bool(ref)
@@ -284,7 +288,11 @@ class _Activity(Activity):
             key = keys.job(_ref_of(end), LAST_ERROR_PART)
             key = self.keep(record(key, {"error": first_line(error)}, KEEP_S))
             setback = Setback("failed", error, key, is_requested=end.error is None)
-            self.setbacks.failed(names[-1], setback, self.mark(), is_final=end.error is not None)
+            self.setbacks.failed(
+                names[-1], end.job, setback, self.mark(), is_final=end.error is not None
+            )
+            if end.is_fault:
+                self.setbacks.died(names[-1], setback, self.mark())
 
     def running(self) -> list[Job]:
         return list(self.listed.values())

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import math
+import platform
 from collections import Counter, defaultdict, deque
 from typing import TYPE_CHECKING, Final
 
-from attrs import Factory, define
+from attrs import Factory, define, evolve
 
 from alkstore_core._state import keys
+from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.statistics.setbacks import (
     KEEP_S,
     LATE_S,
     LATEST_S,
     RECOVERED,
+    Deaths,
     Failures,
     Snoozes,
     error_pattern,
@@ -27,6 +31,7 @@ if TYPE_CHECKING:
     from alkstore_core._state.statistics.history import Totals
     from alkstore_core.spi import RecordWrite
     from alkstore_core.values import Job
+    from alkstore_core.worker._loop.reporting.recent import RecentCounts
 
 SAMPLE: Final = 50
 """How many of a queue's latest setbacks are kept."""
@@ -46,6 +51,10 @@ class _Failing:
     successes: int = 0
     """The successes after the last failure, less those in `Totals` that are not collected yet."""
     latest: deque[tuple[float, Setback]] = Factory(lambda: deque(maxlen=SAMPLE))
+    jobs: deque[int] = Factory(lambda: deque(maxlen=SAMPLE))
+    deaths: deque[tuple[float, float, int]] = Factory(lambda: deque(maxlen=KEEP_S // MINUTE))
+    """See `Deaths.times`."""
+    death_record: str = ""
 
 
 @define
@@ -67,9 +76,12 @@ class Setbacks:
         self._failing: dict[str, _Failing] = {}
         self._snoozing: dict[tuple[int, str], _Snoozing] = {}
         self._has_changed = False
+        self.last_failure: tuple[float, str] = (-math.inf, "")
+        """The time of the last failure, and the key of the last error that is stored."""
 
-    def failed(self, name: str, setback: Setback, mark: float, *, is_final: bool) -> None:
+    def failed(self, name: str, job: Job, setback: Setback, mark: float, *, is_final: bool) -> None:
         """Note a failed attempt of a job or a step."""
+        self.last_failure = mark, setback.record or self.last_failure[1]
         failing, uncollected = self._failing.get(name), self._totals[name].succeeded
         if failing is None or mark - failing.at > KEEP_S:
             if failing is None and len(self._failing) >= MOST:
@@ -78,10 +90,21 @@ class Setbacks:
         elif failing.successes + uncollected > 0:
             failing.since = mark
         failing.at, failing.is_final, failing.successes = mark, is_final, -uncollected
+        failing.jobs.append(job.id)
         # In a storm of failures, not all errors are stored. Keep those that are.
         if setback.record or not failing.latest:
             failing.latest.append((mark, setback._replace(text=error_pattern(setback.text))))
         self._has_changed = True
+
+    def died(self, name: str, setback: Setback, mark: float) -> None:
+        """Note that a job has died, after `failed`."""
+        if setback.is_deliberate or not (failing := self._failing.get(name)):
+            return
+        first, count = mark, 0
+        if failing.deaths and mark - failing.deaths[-1][0] < MINUTE:
+            first, _, count = failing.deaths.pop()
+        failing.deaths.append((first, mark, count + 1))
+        failing.death_record = setback.record or failing.death_record
 
     def recovered(self, name: str, setback: Setback, mark: float) -> None:
         """Note that a step has succeeded after a failure."""
@@ -108,6 +131,8 @@ class Setbacks:
         for name in self._failing.keys() & self._totals.keys():
             failing, succeeded = self._failing[name], self._totals[name].succeeded
             self._has_changed |= succeeded > 0 and failing.successes < RECOVERED
+            # Readers take the successes that the record lacks for those of other workers.
+            self._has_changed |= mark - failing.at < LATEST_S
             failing.successes += succeeded
         self._failing = {k: each for k, each in self._failing.items() if mark - each.at <= KEEP_S}
         # Other workers take a job's turns too, so keep it beyond its time while there is room.
@@ -116,10 +141,15 @@ class Setbacks:
         has_changed, self._has_changed = self._has_changed, False
         return has_changed
 
-    def record(self, mark: float, now: int) -> RecordWrite:
+    def record(self, mark: float, now: int, process: str, recent: RecentCounts) -> RecordWrite:
         """Build the worker's record. `now` is the store's time at `mark`."""
-        offset = now - mark
-        failures = [_report(name, each, offset) for name, each in self._failing.items()]
+        offset, host = now - mark, platform.node()
+        failures, deaths = [], []
+        for name, failing in self._failing.items():
+            report = _report(name, failing, offset)
+            failures.append(evolve(report, process=process, host=host, minutes=recent.rows(name)))
+            if times := [(round(a + offset), round(b + offset), n) for a, b, n in failing.deaths]:
+                deaths.append(Deaths(name=name, times=times, example=failing.death_record))
         queues = defaultdict(list)
         for (job_id, _), each in self._snoozing.items():
             if each.count >= REPEATED and each.due + LATE_S > mark:
@@ -138,7 +168,7 @@ class Setbacks:
             for queue, jobs in queues.items()
             for job_id, each in jobs[:LISTED]
         ]
-        return setbacks_record(self._id, failures, snoozes, now)
+        return setbacks_record(self._id, failures, deaths, snoozes, now)
 
 
 def _report(name: str, failing: _Failing, offset: float) -> Failures:
@@ -157,6 +187,8 @@ def _report(name: str, failing: _Failing, offset: float) -> Failures:
         successes=RECOVERED if gets_through else min(max(failing.successes, 0), RECOVERED),
         is_final=failing.is_final,
         is_expected=is_caught or is_requested,
+        is_deliberate=2 * sum(each.is_deliberate for each in failed) > len(failed),
+        jobs=len(set(failing.jobs)),
         pattern=keys.digest(pattern),
         pattern_count=count,
         example=next(each.record for each in reversed(latest) if each.text == pattern),

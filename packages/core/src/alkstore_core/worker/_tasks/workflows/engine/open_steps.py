@@ -10,11 +10,12 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._attempts.exceptions import Fail
+from alkstore_core._attempts.deliberate import imposed_failure
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
+    from alkstore_core._attempts.exceptions import Fail
     from alkstore_core.spi import RecordWrite, Settlement, StoredRecord
     from alkstore_core.worker._tasks.late_commits import LateCommit
 
@@ -76,7 +77,7 @@ class OpenSteps:
 
 
 def _failure(value: StoredRecord | RecordWrite, problem: str) -> Fail:
-    return Fail(
+    return imposed_failure(
         f"step {json.loads(value.value)['name']!r}: it returned with a transaction still open, and "
         f"{problem}; a redrive repeats the step; commit in the step, or use "
         "job.transaction with its name"

@@ -7,7 +7,7 @@ import functools
 import inspect
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._attempts.exceptions import Fail
+from alkstore_core._attempts.deliberate import imposed_failure
 from alkstore_core._state.flows import layout
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._tasks.workflows.engine.current import inside
@@ -60,7 +60,9 @@ async def _run(strand: Strand, function: Callable[[], Any], *, is_refused: bool)
     except BaseException as error:  # noqa: BLE001 - it ends the attempt.
         if not (strand.is_stopped or workflow.ending):
             is_error = isinstance(error, Exception)
-            problem: Any = error if is_error else Fail(f"branch {strand.name!r} raised {error!r}")
+            problem: Any = (
+                error if is_error else imposed_failure(f"branch {strand.name!r} raised {error!r}")
+            )
             workflow.end(problem)
         strand.is_stopped = True
     fork.alive -= 1

@@ -1,0 +1,33 @@
+"""Tell a job that its application has failed on purpose from one that has died of a fault."""
+
+from __future__ import annotations
+
+import weakref
+from typing import Final
+
+from alkstore_core._attempts.exceptions import Fail, Unhandled, error_type, type_name
+
+_imposed: Final = weakref.WeakSet[BaseException]()
+
+
+def imposed_failure(reason: str) -> Fail:
+    """Return a `Fail` with which alkstore itself ends a job.
+
+    A subclass would change the stored error and `TaskFailed.error_type`, which programs compare.
+    """
+    _imposed.add(failure := Fail(reason))
+    return failure
+
+
+def is_deliberate(error: BaseException | None) -> bool:
+    """Return whether the application raised `Fail`, in the job or in its step or child."""
+    if error is None or not issubclass(type(error), Fail):
+        return False
+    if type(error) is Unhandled:
+        # Of an error in a child or in an earlier run, only the name of the class is stored.
+        return error_type(error) in _names_of(Fail)
+    return type(error) is not Fail or error not in _imposed
+
+
+def _names_of(kind: type) -> set[str]:
+    return {type_name(kind)}.union(*map(_names_of, kind.__subclasses__()))

@@ -1,0 +1,293 @@
+"""Running workers report the facts from which failing work and bad workers are found."""
+
+import asyncio
+import os
+import platform
+import threading
+from unittest.mock import patch
+
+import pytest
+from fleet_rig import START, running
+from incident_site import Site
+from waiting import until
+
+from alkstore_core import (
+    DatabaseError,
+    Fail,
+    JobHandle,
+    ManualClock,
+    Retry,
+    current_job,
+    open_store,
+)
+from alkstore_core._state.statistics import history
+from alkstore_core._store.records import Records
+from alkstore_core.worker import Worker
+from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
+from alkstore_core.worker._loop.reporting import reporter
+
+in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+class Declined(Fail):
+    """An application's own deliberate failure."""
+
+
+@pytest.fixture
+def clock():
+    """The store's clock."""
+    return ManualClock(START)
+
+
+@pytest.fixture
+async def site(store, clock, monkeypatch):
+    """An application whose workers report without delay."""
+    monkeypatch.setattr(reporter, "REPORT_S", 0.05)
+    site = Site(store, clock)
+    yield site
+    await site.stop()
+
+
+async def warnings(site, max_age=60):
+    """Return the warnings by code."""
+    found = await site.fleet.findings(max_age=max_age)
+    return {each.code: each for each in found if each.severity != "info"}
+
+
+async def counts(site):
+    """Return the successes and failures that the charts show."""
+    await site.settle()
+    points = await site.fleet.history(period=7200, step=3600)
+    return sum(each.succeeded for each in points), sum(each.failed for each in points)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
+async def test_a_worker_is_named_although_every_retry_succeeds_elsewhere(site, url, clock):
+    """The finding has its host, process and error, and ends when the worker stops."""
+
+    def declare(at, error):
+        @at.app.task(name="t", backoff=9999)
+        async def task() -> None:
+            at.call(error)
+
+        return task
+
+    async def run_on(at, start_jobs):
+        # Each store has its own reporter, as a process does. Keep the other from claiming.
+        for (store, _), each in reporter._reporters.items():
+            for worker in each.workers:
+                pause = pauses.setdefault(worker, worker.set_paused)
+                worker.set_paused = lambda _: None
+                pause(() if store is at.store else ("t",))
+        await start_jobs()
+        await at.settle("t")
+
+    async with open_store(url, clock=clock) as second:
+        bad, pauses = Site(second, clock), {}
+        task, _ = declare(site, None), declare(bad, OSError("stale file handle"))
+        await site.start()
+        async with bad.workers:
+            await bad.start()
+            await until(lambda: len(reporter._reporters) == 2)
+            for _ in range(5):
+                await clock.advance(20)
+                await run_on(bad, lambda: site.app.enqueue_many([task.bind()] * 8))
+                await run_on(site, lambda: site.fleet.run_now_matching(task="t"))
+            (found,) = (await warnings(site)).values()
+            good, named = sorted(await site.fleet.workers(), key=lambda each: each.failed)
+            assert (found.code, found.subject.name) == ("worker.failing", platform.node())
+            assert (found.workers, found.commands) == ((named.id,), ())
+            assert found.detail == (
+                f"process {os.getpid()} has failed 40 of 40 attempts at task 't', which other "
+                "workers complete: OSError: stale file handle"
+            )
+            assert [(40, 0, None), (0, 40, "OSError: stale file handle")] == [
+                (each.succeeded, each.failed, each.last_error) for each in (good, named)
+            ]
+            await run_on(bad, lambda: site.app.enqueue_many([task.bind()] * 40))
+            failing = {e.code: e for e in await site.fleet.findings(max_age=60)}["queue.failing"]
+            assert (failing.advice.split()[0], failing.commands) == ("stop", ())
+        assert "worker.failing" not in await warnings(site)
+
+
+@in_memory
+async def test_a_worker_forgets_its_old_outcomes(site):
+    """Its counts cover 15 minutes, and its last failure two hours."""
+
+    async def shown(after):
+        await site.clock.advance(after)
+        await site.settle("t")
+        (worker,) = await site.fleet.workers()
+        return worker.failed, worker.last_failed_at is not None, worker.last_error
+
+    @site.app.task(name="t", max_attempts=1)
+    async def task() -> None:
+        raise KeyError(7)
+
+    await task.enqueue()
+    await site.start()
+    assert await shown(0) == await shown(780) == (1, True, "KeyError: 7")
+    assert await shown(180) == (0, True, "KeyError: 7")
+    assert await shown(7000) == (0, False, None)
+
+
+@in_memory
+@pytest.mark.parametrize("place", ["function", "step", "child"])
+@pytest.mark.parametrize("error", [LookupError, Fail, Declined])
+async def test_steady_deaths_are_a_warning_unless_deliberate(site, place, error):
+    """One tenant's jobs die. The warning ends as soon as they have been redriven."""
+
+    async def work(tenant: int) -> None:
+        site.call(None if tenant else error("no schema"))
+
+    child = site.app.task(work, name="child", max_attempts=1)
+
+    @site.app.task(name="t", max_attempts=1)
+    async def task(tenant: int) -> None:
+        if place == "function":
+            await work(tenant)
+        elif place == "step":
+            await current_job().step("work", work, tenant)
+        else:
+            await current_job().call("work", child.bind(tenant))
+
+    await site.start()
+    async for _ in site.minutes("child", "t", count=7):
+        await site.app.enqueue_many([task.bind(tenant) for tenant in range(4)])
+    found = [each for each in await site.fleet.findings(max_age=60) if each.severity != "info"]
+    own = [(each.code, "no schema" in each.detail) for each in found if each.subject.name == "t"]
+    assert own == [("queue.dying", True)] * (error is LookupError)
+    site.is_fixed.set()
+    for name in ("child", "t"):
+        await site.fleet.redrive_matching(task=name)
+    await site.wait("child", "t", count=1)
+    assert await warnings(site, 300) == {}
+
+
+@in_memory
+async def test_a_death_that_alkstore_imposes_is_not_deliberate(site):
+    """It raises `Fail` too, here for a step without a valid name."""
+
+    @site.app.task(name="t")
+    async def task(name: str) -> None:
+        await current_job().step(name, site.call)
+
+    await site.start()
+    async for _ in site.minutes("t"):
+        await site.app.enqueue_many([task.bind(name) for name in ("a", "b", "")])
+    assert (await warnings(site)).keys() == {"queue.dying"}
+
+
+@in_memory
+async def test_a_handler_may_end_its_jobs_itself(site):
+    """Its `ack` is a success, and its `fail` is deliberate."""
+
+    async def handle(job: JobHandle) -> None:
+        await (job.ack() if job.job.payload_as(int) else job.fail("declined"))
+
+    async with running(Worker(site.store, "q", handle)):
+        await until(site.fleet.workers)
+        async for _ in site.minutes("q"):
+            await site.store.queue("q").enqueue_many(range(3))
+    assert (await counts(site), await warnings(site)) == ((14, 7), {})
+
+
+@pytest.mark.slow
+@in_memory
+@pytest.mark.parametrize("successes", [0, 5])
+async def test_requested_retries_are_a_warning_if_the_task_used_to_succeed(site, successes):
+    """That was hours ago. Without it, the task may poll, and needs neither a fix nor a pause."""
+
+    @site.app.task(name="t", max_attempts=99)
+    async def task(status: int) -> None:
+        site.call(Retry("HTTP 503", delay=100) if status == 503 else None)
+
+    await site.app.enqueue_many([task.bind(200)] * successes)
+    await site.start()
+    await site.settle("t")
+    await site.clock.advance(5 * 3600)
+    await history.compact(Records(site.store))
+    await site.app.enqueue_many([task.bind(503)] * 100)
+    await site.wait("t", count=3)
+    (found,) = await site.fleet.findings(max_age=60)
+    advised = "fix the cause" in found.advice, "still expire" in found.advice, bool(found.commands)
+    assert (found.severity == "warning", *advised) == (bool(successes),) * 4
+
+
+@in_memory
+@pytest.mark.parametrize("noticed", ["by the heartbeat", "at the commit"])
+async def test_jobs_that_keep_losing_their_claims_are_failing(site, noticed, monkeypatch):
+    """A job that blocks the event loop returns before any heartbeat, but has not succeeded."""
+    ends = []
+    if noticed == "at the commit":
+        monkeypatch.setattr(Heartbeat, "run", lambda _: asyncio.Event().wait())
+
+    @site.app.task(name="t", visibility_timeout=30, max_attempts=99, concurrency=1)
+    async def task() -> None:
+        ends.append(asyncio.Event())
+        await ends[-1].wait()
+
+    await task.enqueue()
+    await site.start()
+    with patch.object(Heartbeat, "_extend", side_effect=DatabaseError("locked")):
+        for number in range(5):
+            await until(lambda count=number: len(ends) > count)
+            await site.clock.advance(40)
+            ends[number].set()
+        await until(lambda: len(ends) == 6)
+    assert await counts(site) == (0, 5)
+    found = (await warnings(site))["queue.failing"]
+    assert ("claim expired" in found.detail, "event loop" in found.advice) == (True, True)
+
+
+@in_memory
+async def test_a_thread_that_outlives_its_timeout_and_claim_fails_once(site):
+    """It counts while it still hangs, and not again when it returns."""
+    end = threading.Event()
+
+    @site.app.task(name="t", visibility_timeout=30, timeout=5, max_attempts=1)
+    def task() -> None:
+        site.call()
+        end.wait(60)
+
+    async def has_failed():
+        await site.clock.advance(5)
+        return await counts(site) == (0, 1)
+
+    await task.enqueue()
+    await site.start()
+    await site.called(1)
+    await until(has_failed)
+    end.set()
+    await until(lambda: not any(w.runs for e in reporter._reporters.values() for w in e.workers))
+    assert await counts(site) == (0, 1)
+
+
+@in_memory
+@pytest.mark.parametrize("seconds", [0, 11])
+async def test_a_deleted_job_has_not_failed(site, seconds):
+    """Its claim is lost too, whether its commit or a heartbeat finds that out."""
+    await site.app.task(site.hang, name="t", visibility_timeout=30).enqueue()
+    await site.start()
+    await site.called(1)
+    (job,) = await site.store.queue("t").jobs()
+    await site.store.queue("t").cancel(job.id)
+    await site.clock.advance(seconds)
+    if not seconds:
+        site.is_fixed.set()
+    await until(lambda: not any(w.runs for e in reporter._reporters.values() for w in e.workers))
+    assert (await counts(site))[1] == 0
+
+
+@in_memory
+async def test_an_outcome_is_a_success_only_once_it_is_saved(site):
+    """The charts show nothing while the database rejects it."""
+    await site.app.task(site.run, name="t").enqueue()
+    session = type(site.store._runtime.session())
+    with patch.object(session, "settle", side_effect=DatabaseError("denied")) as settle:
+        await site.start()
+        await until(lambda: settle.call_count > 1)
+        assert await counts(site) == (0, 0)
+    await site.settle("t")
+    assert await counts(site) == (1, 0)
