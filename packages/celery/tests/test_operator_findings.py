@@ -29,7 +29,7 @@ def test_failing_and_hung_tasks_are_reported_until_they_recover(shop, command, m
     def has_recovered():
         for _ in range(5):
             shop.send("add", 1, 1)
-        return not findings()
+        return findings().keys() <= {"queue.dying"}  # That ends a minute after the last death.
 
     shop.send("hold", "export")
     start(shop, "threads", "--without-mingle")

@@ -21,6 +21,7 @@ from alkstore_core import (
     open_store,
 )
 from alkstore_core._state.statistics import history
+from alkstore_core._state.statistics.setbacks import read_setbacks
 from alkstore_core._store.records import Records
 from alkstore_core.worker import Worker
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
@@ -105,7 +106,11 @@ async def test_a_worker_is_named_although_every_retry_succeeds_elsewhere(site, u
             assert [(40, 0, None), (0, 40, "OSError: stale file handle")] == [
                 (each.succeeded, each.failed, each.last_error) for each in (good, named)
             ]
+            await clock.advance(60)
+            await site.settle()
             await run_on(bad, lambda: site.app.enqueue_many([task.bind()] * 40))
+            severities = {e.code: e.severity for e in await site.fleet.findings(max_age=3600)}
+            assert severities["worker.failing"] == "info"
             failing = {e.code: e for e in await site.fleet.findings(max_age=60)}["queue.failing"]
             assert (failing.advice.split()[0], failing.commands) == ("stop", ())
         assert "worker.failing" not in await warnings(site)
@@ -259,9 +264,12 @@ async def test_a_thread_that_outlives_its_timeout_and_claim_fails_once(site):
     await site.start()
     await site.called(1)
     await until(has_failed)
+    await site.clock.advance(30)
     end.set()
     await until(lambda: not any(w.runs for e in reporter._reporters.values() for w in e.workers))
     assert await counts(site) == (0, 1)
+    (deaths,) = (await read_setbacks(Records(site.store))).deaths["t"]
+    assert [count for *_, count in deaths.times] == [1]
 
 
 @in_memory
@@ -291,3 +299,25 @@ async def test_an_outcome_is_a_success_only_once_it_is_saved(site):
         assert await counts(site) == (0, 0)
     await site.settle("t")
     assert await counts(site) == (1, 0)
+
+
+@in_memory
+@pytest.mark.parametrize(
+    ("error", "attempts", "deaths"), [(Fail(), 1, []), (Retry(delay=0), 3, [2])]
+)
+async def test_a_report_has_its_jobs_deaths_and_later_successes(site, error, attempts, deaths):
+    """Successes that it lacked would be taken for those of another worker."""
+
+    @site.app.task(name="t", max_attempts=3)
+    async def task(fails: bool) -> None:
+        site.call(error if fails else None)
+
+    await site.start()
+    for calls in ([True] * 2, [False] * 5, [False] * 5):
+        await site.app.enqueue_many(map(task.bind, calls))
+        await site.wait("t", count=1)
+    reports = await read_setbacks(Records(site.store))
+    (report,) = reports.failures["t"]
+    assert (report.jobs, report.is_deliberate) == (2, isinstance(error, Fail))
+    assert [sum(row[n] for row in report.minutes) for n in (1, 2)] == [10, 2 * attempts]
+    assert [sum(row[2] for row in e.times) for e in reports.deaths.get("t", ())] == deaths

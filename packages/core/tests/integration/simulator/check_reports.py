@@ -86,7 +86,8 @@ async def check_statistics(world):
         claims = _attempts_of(history, task)
         claims = [each for each in claims if SENT_HEADER not in each.row.headers]
         sure = [each for each in claims if _is_counted(history, each)]
-        unsure = [each for each in claims if each not in sure and each.action != "release"]
+        # A release that comes too late has lost its claim, which counts as a failure.
+        unsure = [c for c in claims if c not in sure and (c.action != "release" or not c.is_saved)]
         actions = Counter(each.action for each in sure)
         steps, more_steps = _failed_steps(claims, sure)
         least = actions["ack"], actions["retry"] + actions["dead"] + steps, actions["dead"]
@@ -144,8 +145,11 @@ async def check_findings(world):
         if found.code == "job.slow" and is_stale:
             continue
         claims = _attempts_of(history, found.subject.task)
-        failures = sum(each.action not in {"ack", "release"} for each in claims)
-        is_false = found.code == "queue.failing" and failures + _failed_steps(claims, ())[1] < 5
+        failures = sum(
+            each.action not in {"ack", "release"} or not each.is_saved for each in claims
+        )
+        is_failing = found.code in {"queue.failing", "queue.dying"}
+        is_false = is_failing and failures + _failed_steps(claims, ())[1] < 5
         is_over = found.code in {"job.slow", "job.snoozing", "job.unread", "queue.retrying"}
         if is_false or is_over or found.severity == "error":
             history.violate("findings", f"{found.code}: {found.text}")
