@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from attrs import frozen
 
+from alkstore_core._state.crash_loops import CrashLoop, read_crash_loop
 from alkstore_core._state.statistics.minutes import is_shared, queue_and_task
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
@@ -32,10 +33,11 @@ class Scope:
     """The counts of each stored queue, including those of outboxes."""
     max_age: int
     max_lag: int
+    crash_loop: CrashLoop | None = None
 
     @classmethod
     async def read(cls, store: Store, seen: Overview, max_age: int, max_lag: int) -> Scope:
-        """Read the names of the store's tasks."""
+        """Read the names of the store's tasks, and whether workers keep dying."""
         parts = parts_of(seen)
         return cls(
             store=store,
@@ -45,11 +47,24 @@ class Scope:
             queues={backing_queue(q.name) if q.kind == "outbox" else q.name: q for q in parts},
             max_age=max_age,
             max_lag=max_lag,
+            crash_loop=await read_crash_loop(OptionalRecords(store)),
         )
 
     def is_old(self, time: int) -> bool:
         """Return whether a time is more than `max_age` ago."""
         return self.seen.at - time > self.max_age
+
+    def start_advice(self, advice: str) -> str:
+        """Qualify the advice to start a worker. One that dies or cannot write looks like none."""
+        if loop := self.crash_loop:
+            return (
+                f"worker processes on {loop.host!r} keep dying ({loop.cause}), so fix the cause "
+                f"that their log shows; only if this is not their work, {advice}"
+            )
+        return (
+            "if a worker should be running, read its log, since it may keep crashing or be unable "
+            f"to write, as on a full disk; otherwise {advice}"
+        )
 
     async def subjects(self, names: Collection[str]) -> dict[str, Subject]:
         """Work out what each stored queue or `shared_name` is: an outbox, a task or a queue."""

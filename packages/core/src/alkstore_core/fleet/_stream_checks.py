@@ -59,7 +59,9 @@ def _check_progress(scope: Scope, consumer: ConsumerDetails) -> Iterator[FleetFi
             text=f"{who} has had {unread} unread for up to {age(now - oldest)}, and {detail}",
             detail=detail,
             since=since,
-            advice="start a worker that declares it, or remove it if you deleted it",
+            advice=scope.start_advice(
+                "start a worker that declares it, or remove it if you deleted it"
+            ),
             commands=(f"stream remove {names}",),
         )
     elif consumer.state == "running" and consumer.started_at is not None:

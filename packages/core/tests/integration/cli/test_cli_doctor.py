@@ -64,7 +64,7 @@ class TestOnSqlite:
         }
         assert wanted.items() <= found.items()
         assert "1 expired claim that no worker" in done.stdout
-        assert "1 expired job; run" in done.stdout
+        assert "1 expired job; its jobs now wait for" in done.stdout
         assert 1 == alkstore("doctor", "--strict", "--max-lag", 1).exit_code
 
     @pytest.mark.parametrize("name", ["mail", "two words; $x", "-v", "it's"])
