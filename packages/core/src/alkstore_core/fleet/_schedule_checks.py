@@ -6,10 +6,13 @@ import json
 from collections import defaultdict
 from typing import TYPE_CHECKING, Any, Final
 
+from attrs import evolve
+
 from alkstore_core._display.formatting import age
 from alkstore_core._state import keys
 from alkstore_core._state.last_runs import read_last_runs
 from alkstore_core._store.records import PAGE
+from alkstore_core.fleet._failing_schedules import check_failing
 from alkstore_core.fleet._findings import IF_IT_HANGS, FleetFinding, Subject, operand
 from alkstore_core.support.stored_names import (
     DUE_PREFIX,
@@ -46,19 +49,27 @@ async def check_schedules(scope: Scope) -> list[FleetFinding]:
     deleted = await deleted_tasks(records) if is_behind else set()
     periodic = [each for each in periodic if each.name not in deleted]
     found = [
-        _late("schedule", each.name, each.next_fire_at, now, advice=_START_SCHEDULER)
+        _late(
+            "schedule",
+            each.name,
+            each.next_fire_at,
+            now,
+            advice=scope.start_advice(_START_SCHEDULER),
+        )
         for each in scope.seen.schedules
         if now - each.next_fire_at > LATE_S
     ]
     for each in periodic:
         if not each.paused and now - (due := each.state["next"]) > LATE_S:
-            fix = (f"schedules remove {operand(each.name)}",)
-            found.append(
-                _late("periodic task", each.name, due, now, advice=_START_OR_REMOVE, commands=fix)
-            )
+            advice = scope.start_advice(_START_OR_REMOVE)
+            fix = () if scope.crash_loop else (f"schedules remove {operand(each.name)}",)
+            found.append(_late("periodic task", each.name, due, now, advice=advice, commands=fix))
+    found += await check_failing(scope, periodic)
     saved = [each async for each in scan_schedules(records, SCHEDULE_PREFIX, limit=SAMPLE)]
     if saved:
-        found += await _check_due(scope) + await check_scheduled_tasks(scope.names, saved)
+        found += await _check_due(scope)
+        undeclared = await check_scheduled_tasks(scope.names, saved)
+        found += [evolve(each, advice=scope.start_advice(each.advice)) for each in undeclared]
         periodic += await _read_listed(scope, PAUSED_SCHEDULE_PREFIX, SCHEDULE_PREFIX)
     return [*found, *_check_paused(scope, periodic), *await _check_skips(scope)]
 
@@ -103,7 +114,7 @@ async def _check_due(scope: Scope) -> list[FleetFinding]:
     if not overdue:
         return []
     worst = min(overdue, key=lambda each: each.state["next"])
-    more = {"advice": _START_SCHEDULER, "is_lower_bound": len(late) == SAMPLE}
+    more = {"advice": scope.start_advice(_START_SCHEDULER), "is_lower_bound": len(late) == SAMPLE}
     return [_late("task schedule", worst.name, worst.state["next"], now, len(overdue), **more)]
 
 
@@ -115,7 +126,7 @@ def _check_paused(scope: Scope, schedules: list[Schedule]) -> Iterator[FleetFind
             subject=Subject("schedule", first.name),
             code="schedule.paused",
             severity="info",
-            text=f"{_label(first)} is paused, and {detail}{_more(count)}",
+            text=f"{first.label} is paused, and {detail}{_more(count)}",
             detail=f"it {detail}",
             count=count,
             is_lower_bound=len(missed) >= SAMPLE,
@@ -143,7 +154,7 @@ async def _check_skips(scope: Scope) -> list[FleetFinding]:
                 subject=Subject("schedule", first.name),
                 code="schedule.blocked",
                 severity="info",
-                text=f"{_label(first)} skips its runs, because {detail}{_more(count)}",
+                text=f"{first.label} skips its runs, because {detail}{_more(count)}",
                 detail=detail,
                 count=count,
                 is_lower_bound=len(listed) >= SAMPLE,
@@ -169,12 +180,6 @@ def _by_task(schedules: list[Schedule]) -> list[tuple[Schedule, int]]:
     for each in schedules:
         groups[each.is_periodic, each.task].append(each)
     return [(group[0], len(group)) for group in groups.values()]
-
-
-def _label(schedule: Schedule) -> str:
-    if schedule.is_periodic:
-        return f"periodic task {schedule.name!r}"
-    return f"schedule {schedule.name!r} of task {schedule.task!r}"
 
 
 def _more(count: int) -> str:

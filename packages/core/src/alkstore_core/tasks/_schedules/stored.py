@@ -79,6 +79,13 @@ class Schedule(NamedTuple):
         return self.name if self.is_periodic else str(self.state["task"])
 
     @property
+    def label(self) -> str:
+        """The kind and name, for messages."""
+        if self.is_periodic:
+            return f"periodic task {self.name!r}"
+        return f"schedule {self.name!r} of task {self.task!r}"
+
+    @property
     def spec(self) -> str:
         """The run times as text."""
         state = self.state
