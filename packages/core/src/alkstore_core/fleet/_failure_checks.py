@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from attrs import evolve
 
 from alkstore_core._display.formatting import age, some
+from alkstore_core._job_records.history import CRASHED
 from alkstore_core._state.statistics import minutes
 from alkstore_core._state.statistics.history import read_series
 from alkstore_core._state.statistics.minutes import is_shared, queue_and_task
@@ -20,7 +21,8 @@ from alkstore_core._state.statistics.setbacks import (
     read_examples,
     read_setbacks,
 )
-from alkstore_core.fleet._failure_facts import Facts
+from alkstore_core._store.records import Records
+from alkstore_core.fleet._failure_facts import FAILING_AFTER, Facts, FailingPeriod
 from alkstore_core.fleet._failure_rules import MANY_RETRIES, classify
 from alkstore_core.fleet._findings import FleetFinding, Subject
 from alkstore_core.fleet._snooze_checks import check_snoozes
@@ -41,8 +43,8 @@ _IF_EXPECTED: Final = (
     "if that is unusual"
 )
 _KEEP_CLAIMS: Final = (
-    "find what delays the heartbeats, such as a job that blocks the event loop, hangs beyond its "
-    "timeout or holds a database lock"
+    "find what stops the heartbeats, such as a job that crashes its process, blocks the event "
+    "loop, hangs beyond its timeout or holds a database lock"
 )
 
 
@@ -64,7 +66,10 @@ async def check_setbacks(scope: Scope) -> list[FleetFinding]:
     facts, cases = await _read_facts(scope, reports, pids), []
     for name, subject in (await scope.subjects(facts)).items():
         example = report.example if (report := merged(facts[name].reports)) else ""
-        cases.append(_Case(subject, scope.queues.get(name), classify(facts[name]), example))
+        verdict = classify(facts[name])
+        if verdict.failing and verdict.failing.cause == "claims":
+            example = LOST_CLAIM
+        cases.append(_Case(subject, scope.queues.get(name), verdict, example))
     errors = await read_examples(scope.records, (key for each in cases for key in _examples(each)))
     found = _bad_hosts(cases, pids, errors, scope.seen.at)
     for case in cases:
@@ -86,10 +91,11 @@ async def _read_pids(scope: Scope) -> dict[str, int]:
 async def _read_facts(scope: Scope, reports: Reports, live: Collection[str]) -> dict[str, Facts]:
     """Return the facts of each stored queue or `shared_name` that has had failures."""
     queues, now = scope.queues, scope.seen.at
-    # Supervisors and older workers count failures without describing them.
+    # Older workers count failures without describing them.
     split = {queue_and_task(name)[0] for name in reports.failures if is_shared(name)}
     counted = {n for n, q in queues.items() if (q.retrying or q.stats.dead) and n not in split}
-    names = sorted({*reports.failures, *counted})
+    restarts = await _read_restarts(scope)
+    names = sorted({*reports.failures, *counted, *restarts})
     series = await read_series(scope.records, names, now - KEEP_S, now) if names else {}
     # Only the time before an outage tells it from polling, however long ago that is.
     crowded = {n for n, q in queues.items() if q.retrying + q.stats.ready >= MANY_RETRIES}
@@ -104,6 +110,7 @@ async def _read_facts(scope: Scope, reports: Reports, live: Collection[str]) -> 
             reports=reports.failures.get(name, ()),
             deaths=reports.deaths.get(name, ()),
             live=live,
+            restarts=restarts.get(name),
             dead=None if is_shared(name) else 0,
         )
         if queue := queues.get(queue_and_task(name)[0] if is_shared(name) else name):
@@ -115,6 +122,19 @@ async def _read_facts(scope: Scope, reports: Reports, live: Collection[str]) -> 
                 waiting=queue.stats.delayed - queue.retrying,
                 dead=None if is_shared(name) else queue.stats.dead,
             )
+    return found
+
+
+async def _read_restarts(scope: Scope) -> dict[str, FailingPeriod]:
+    """Look at each queue's claim that expires first, as that of a dead worker soon does."""
+    claimed = [n for n, q in scope.queues.items() if q.stats.processing or q.stats.lapsed]
+    found = {}
+    for job in await Records(scope.store).reader().locate_claimed(claimed) if claimed else ():
+        lost, at = job.attempts - 1, job.claimed_at or 0
+        since = at - lost * job.visibility_timeout_s
+        # A retry would have moved `run_at`, and each claim must have had the time to expire.
+        if lost >= FAILING_AFTER and not job.last_error and job.run_at <= job.created_at <= since:
+            found[job.queue] = FailingPeriod(since, at, lost, lost)
     return found
 
 
@@ -197,7 +217,7 @@ def _remedy(case: _Case, failing: Failing, error: str) -> tuple[str, tuple[str, 
     if can_pause:
         advice += ", and until then pause it so that its jobs keep their attempts"
         advice += " (paused jobs still expire)"
-    if not error:
+    if not error or error.startswith(CRASHED):
         advice += "; check the workers' logs, since another task may be crashing their processes"
     return advice, (f"pause {case.subject.operand}",) if can_pause else ()
 

@@ -32,7 +32,7 @@ class Facts:
     history: Mapping[int, Totals]
     """The counts of all workers, by minute."""
     reports: Sequence[Failures] = ()
-    """One for each worker that describes its failures, which older ones and supervisors do not."""
+    """One for each worker that describes its failures, which older ones do not."""
     deaths: Sequence[Deaths] = ()
     live: Collection[str] = ()
     """The ids of the worker processes that are running."""
@@ -44,6 +44,8 @@ class Facts:
     """The jobs that wait for anything but a retry."""
     dead: int | None = None
     """The dead jobs, or `None` if failed jobs may not be kept."""
+    restarts: FailingPeriod | None = None
+    """The earlier attempts of a claimed job, if they are many and all their claims have expired."""
 
     @property
     def recent(self) -> dict[int, Totals]:

@@ -28,12 +28,13 @@ MANY_RETRIES: Final = 100
 DEATH_RATES: Final = ((5 * MINUTE, 0.001), (15 * MINUTE, 0.1))
 """Deaths are rare unless they are at most so many seconds apart, and exceed this share of jobs."""
 
-Cause = Literal["errors", "deaths", "outage", "expected", "unknown"]
-"""Why attempts fail. Only the first three are certainly faults.
+Cause = Literal["errors", "deaths", "outage", "claims", "expected", "unknown"]
+"""Why attempts fail. Only the first four are certainly faults.
 
 * `errors`: the function does not expect them.
 * `deaths`: most jobs die, whatever the function expects.
 * `outage`: the task has stopped succeeding, and many jobs wait.
+* `claims`: one job keeps losing its claim, and its workers may not live to report that.
 * `expected`: the function asks for retries, or catches the failures of its steps.
 * `unknown`: no worker has described them, or most jobs have yet to end.
 """
@@ -46,7 +47,7 @@ class Failing(NamedTuple):
     is_warning: bool
     since: int
     period: FailingPeriod
-    unit: Literal["attempts", "jobs that ended"]
+    unit: Literal["attempts", "jobs that ended", "attempts at one job"]
 
 
 class Dying(NamedTuple):
@@ -69,6 +70,9 @@ class Verdict(NamedTuple):
 def classify(facts: Facts) -> Verdict:
     """Decide whether work keeps failing, and whether particular workers cause that."""
     failing = _find_failing(facts)
+    if (lost := facts.restarts) and not (failing and failing.is_warning):
+        has_lasted = lost.last - lost.first >= facts.max_age
+        failing = Failing("claims", has_lasted, lost.first, lost, "attempts at one job")
     dying = None if failing and failing.is_warning else _find_dying(facts)
     return Verdict(failing, dying, find_bad_workers(facts))
 

@@ -50,7 +50,7 @@ class _Suspect(NamedTuple):
 def find_bad_workers(facts: Facts) -> list[BadWorker]:
     """Compare each worker that fails many attempts with those that do not, in the same minutes."""
     reports = {each.process: each for each in sorted(facts.reports, key=lambda each: each.at)}
-    suspects = [found for each in reports.values() if (found := _suspect(each, facts.now))]
+    suspects = [one for each in reports.values() if (one := _suspect(each, facts.now))]
     if not suspects or {*facts.live} <= {each.report.process for each in suspects}:
         return []
     others = _without(facts.recent, suspects)

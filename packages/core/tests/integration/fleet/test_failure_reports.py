@@ -23,6 +23,8 @@ from alkstore_core import (
 from alkstore_core._state.statistics import history
 from alkstore_core._state.statistics.setbacks import read_setbacks
 from alkstore_core._store.records import Records
+from alkstore_core._supervisor.process import Report
+from alkstore_core._supervisor.recovery import recover
 from alkstore_core.worker import Worker
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
 from alkstore_core.worker._loop.reporting import reporter
@@ -321,3 +323,38 @@ async def test_a_report_has_its_jobs_deaths_and_later_successes(site, error, att
     assert (report.jobs, report.is_deliberate) == (2, isinstance(error, Fail))
     assert [sum(row[n] for row in report.minutes) for n in (1, 2)] == [10, 2 * attempts]
     assert [sum(row[2] for row in e.times) for e in reports.deaths.get("t", ())] == deaths
+
+
+@pytest.mark.parametrize("is_retried", [False, True])
+async def test_a_job_whose_workers_keep_dying_unsupervised_is_failing(site, is_retried):
+    """No report says so, only the job's attempts. A retry without an error is no lost claim."""
+    await site.app.task(site.run, name="t", visibility_timeout=30, max_attempts=99).enqueue()
+    job, found = None, []
+    for _ in range(6):
+        if job and is_retried:
+            await job.retry(None, 0)
+        await site.clock.advance(40)
+        job = await site.store.queue("t").claim_one("killed")
+        found.append(["claim expired" in each.text for each in (await warnings(site)).values()])
+    assert found == [[]] * 5 + [[] if is_retried else [True]]
+    assert await warnings(site, 300) == {}
+    await job.ack()
+    assert await warnings(site) == {}
+
+
+@in_memory
+@pytest.mark.parametrize(("successes", "code"), [(0, "queue.failing"), (9, "queue.dying")])
+async def test_a_supervisor_reports_the_jobs_that_keep_crashing(site, successes, code):
+    """Either one job crashes again and again, or some of many jobs die of it."""
+    task = site.app.task(site.run, name="t", max_attempts=1 if successes else 99)
+    for _ in range(6):
+        await site.clock.advance(61)
+        if successes:
+            await site.app.enqueue_many([task.bind()] * successes)
+            await site.app.run(burst=True, signals=False)
+        await task.enqueue()
+        await site.store.queue("t").claim_one("child")
+        await recover(
+            site.store, Report(pid=0, worker_ids=["child"]), "worker process died: SIGKILL"
+        )
+    assert (await warnings(site, 300))[code].detail == "worker process died: SIGKILL"

@@ -30,8 +30,10 @@ def failures_of(job: Job) -> str:
 
 
 def error_key(job: Job) -> str:
-    """Return the key of the record of the error of a task's latest attempt."""
-    return keys.job(ref_of(job), f"{ERROR_PART}{job.attempts % KEPT_ERRORS}")
+    """Return the key of the record of the error of a job's latest attempt."""
+    if ref := ref_of(job):
+        return keys.job(ref, f"{ERROR_PART}{job.attempts % KEPT_ERRORS}")
+    return f"{failures_of(job)}{job.attempts % KEPT_ERRORS}"
 
 
 def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) -> RecordWrite:
@@ -46,7 +48,7 @@ def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) 
         return record(error_key(job), value, task_ttl, ref)
     retention = job.dead_letter_retention_s
     ttl = KEEP_S if retention is None else min(max(retention, 3600), KEEP_S)
-    return record(f"{failures_of(job)}{job.attempts % KEPT_ERRORS}", value, ttl)
+    return record(error_key(job), value, ttl)
 
 
 def attempt_key(job: Job) -> str:

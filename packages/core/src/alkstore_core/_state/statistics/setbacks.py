@@ -39,6 +39,7 @@ LOST_CLAIM: Final = "lost-claim"
 """Stands in for the key of an error's record, which an attempt without a claim cannot store."""
 
 _WITHOUT_RECORD: Final = {LOST_CLAIM: "the job's claim expired before its outcome was saved"}
+_USUAL_LENGTH: Final = 65_536
 _LINE: Final = 200
 _LAST_ESCAPE: Final = re.compile(r"\\+\w{0,5}$")
 _NUMBER_OR_ID: Final = re.compile(r"\b[\w-]*\d[\w-]*")
@@ -131,7 +132,7 @@ def setbacks_record(
 async def read_setbacks(records: Records) -> Reports:
     """Read the records of all workers, including those that have stopped."""
     found = Reports({}, {}, [])
-    async for stored in records.scan(SETBACKS_PREFIX):
+    async for stored in records.scan(SETBACKS_PREFIX, usual=_USUAL_LENGTH):
         value = json.loads(stored.value)
         for each in value["failures"]:
             found.failures.setdefault(each["name"], []).append(_decoded(Failures, each))
