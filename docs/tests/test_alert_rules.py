@@ -6,10 +6,12 @@ import os
 import re
 import shutil
 import subprocess
+import textwrap
 
 import pytest
 from click.testing import CliRunner
 from prometheus_client import CollectorRegistry
+from walks import fences
 
 from alkstore_core import StopToken
 from alkstore_core.cli._root import root
@@ -157,8 +159,8 @@ def expecting(alert, firing, samples, at="30m"):
 def check(promtool, tmp_path):
     """A function that runs promtool tests against the rules."""
 
-    def run(tests):
-        (tmp_path / "tests.yml").write_text(json.dumps({"rule_files": [str(FILE)], "tests": tests}))
+    def run(tests, file=FILE):
+        (tmp_path / "tests.yml").write_text(json.dumps({"rule_files": [str(file)], "tests": tests}))
         promtool("test", "rules", tmp_path / "tests.yml")
 
     return run
@@ -188,6 +190,31 @@ def test_any_warning_or_error_fires_one_alert(check):
         samples = {series(FINDINGS, labels | {"instance": host}): "1x30" for host in "ab"}
         tests.append(expecting("AlkstoreFinding", [] if severity == "info" else [labels], samples))
     check(tests)
+
+
+def test_the_documented_exclusion_silences_only_its_finding(check, tmp_path):
+    """With the guide's expressions, a waiting newsletter fires no rule, in any named queue. Its
+    other warnings still fire, and so do other tasks that wait.
+    """
+    *_, (_, _, example) = fences(ROOT / "docs/operations/metrics.md", "yaml")
+    rules = RULES
+    for change in example.split("- alert: ")[1:]:
+        old = re.search(rf"(?s){change.split()[0]}\n.*?\n(?= +(for|labels):)", rules)[0]
+        rules = rules.replace(old, textwrap.indent(change, " " * 6).strip() + "\n")
+    (tmp_path / "rules.yml").write_text(rules)
+    names = ("newsletter", "newsletter@mail", "newsletters")
+    age = "alkstore_queue_oldest_ready_age_seconds"
+    found = [WARNING | {"code": "queue.waiting", "subject": name} for name in names]
+    found += [
+        WARNING | {"code": code, "kind": code.split(".")[0], "subject": "newsletter"}
+        for code in ("queue.dying", "schedule.failing", "worker.failing")
+    ]
+    samples = {series(FINDINGS, labels): "5x70" for labels in found}
+    samples |= {series(age, QUEUE | {"queue": name}): "0+60x70" for name in names}
+    samples['up{job="alkstore"}'] = "1x70"
+    firing = {"AlkstoreFinding": found, "JobsWaiting": [JOB | {"queue": name} for name in names]}
+    for file, silent in ((FILE, 0), (tmp_path / "rules.yml", 2)):
+        check([expecting(a, firing.get(a, [])[silent:], samples, "65m") for a in BY_NAME], file)
 
 
 def test_stalled_work_fires_after_an_hour(check):

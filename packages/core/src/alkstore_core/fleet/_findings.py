@@ -111,6 +111,11 @@ def worst_first(found: Iterable[FleetFinding], now: int) -> list[FleetFinding]:
     return [each for group in groups for each in sorted(group, key=rank)]
 
 
+def by_severity(found: Iterable[FleetFinding]) -> list[FleetFinding]:
+    """Put errors first and information last, and otherwise keep the order."""
+    return sorted(found, key=lambda each: ("error", "warning", "info").index(each.severity))
+
+
 def by_task(found: Iterable[FleetFinding]) -> list[FleetFinding]:
     """Merge the findings about a task's dead jobs, or its held jobs, in several named queues."""
     return [_merged(group) for group in _grouped(found)]

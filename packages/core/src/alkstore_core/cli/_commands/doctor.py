@@ -10,7 +10,8 @@ import click
 
 from alkstore_core import DatabaseError, __version__
 from alkstore_core.cli._commands.doctor_checks import Bounds, Result, examine
-from alkstore_core.cli._errors import DATABASE, OK, REFUSED, NoDatabase
+from alkstore_core.cli._commands.doctor_ignore import Exclusion
+from alkstore_core.cli._errors import DATABASE, OK, REFUSED, NoDatabase, say
 from alkstore_core.cli._open_store import opened, probe, run
 from alkstore_core.cli._params import OFFSET, Seconds, json_option, url_option
 from alkstore_core.cli._render.escaping import safe
@@ -41,6 +42,14 @@ if TYPE_CHECKING:
     help="Warn about consumers with more unread events than this.",
 )
 @click.option("--strict", is_flag=True, help="Exit with 1 on warnings too.")
+@click.option(
+    "--ignore",
+    type=Exclusion.parse,
+    multiple=True,
+    metavar="CODE[:SUBJECT]",
+    help="List these findings as ignored, and do not fail for them. SUBJECT is a task, queue, "
+    "outbox, schedule, host, stream or STREAM:CONSUMER. Can be repeated.",
+)
 @json_option
 @url_option
 @click.pass_context
@@ -51,6 +60,7 @@ def doctor(
     max_lag: int,
     *,
     strict: bool,
+    ignore: Sequence[Exclusion],
     as_json: bool,
 ) -> None:
     """Check the database and report stalled work.
@@ -60,14 +70,20 @@ def doctor(
     """
     mention_shards()
     results = run(_examine(url, Bounds(max_age=max_age, max_lag=max_lag)))
+    ignored = {each for each in results if any(option.covers(each) for option in ignore)}
     if as_json:
-        emit({"version": __version__, "findings": [*map(_fields, results)]})
+        fields = [_fields(each, is_ignored=each in ignored) for each in results]
+        emit({"version": __version__, "findings": fields})
     else:
-        show(FindingLines((each.severity, each.code, each.message) for each in results))
+        rows = (("ignored" if r in ignored else r.severity, r.code, r.message) for r in results)
+        show(FindingLines(rows))
+    for option in ignore:
+        if doubt := option.doubt(results):
+            say(doubt)
     if results[0].severity == "error":
         ctx.exit(DATABASE)
     bad = {"error", "warning"} if strict else {"error"}
-    ctx.exit(REFUSED if any(r.severity in bad for r in results) else OK)
+    ctx.exit(REFUSED if any(r.severity in bad for r in results if r not in ignored) else OK)
 
 
 async def _examine(url: str | None, bounds: Bounds) -> Sequence[Result]:
@@ -100,8 +116,14 @@ async def _try_shard(app: App, name: str) -> Result | None:
     return None
 
 
-def _fields(result: Result) -> dict[str, Any]:
-    fields = {"code": result.code, "severity": result.severity, "message": safe(result.message)}
+def _fields(result: Result, *, is_ignored: bool) -> dict[str, Any]:
+    fields: dict[str, Any] = {
+        "code": result.code,
+        "severity": result.severity,
+        "message": safe(result.message),
+    }
+    if is_ignored:
+        fields["ignored"] = True
     if (found := result.finding) is None or found.subject.kind == "database":
         return fields
     return {**fields, "subject": found.subject.label, "count": found.count, "since": found.since}

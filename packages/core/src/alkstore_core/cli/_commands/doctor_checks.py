@@ -105,7 +105,7 @@ async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
     for code, kinds, all_is_well in (
         (
             "queues",
-            ("queue", "outbox"),
+            ("queue", "outbox", "worker"),
             "no job in an active queue has waited longer than --max-age",
         ),
         ("streams", ("stream",), "no consumer is more than --max-lag events behind"),

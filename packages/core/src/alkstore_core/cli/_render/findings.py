@@ -8,6 +8,7 @@ from rich.text import Text
 
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._target import ref_id, suggested
+from alkstore_core.fleet._findings import by_severity
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -19,7 +20,13 @@ if TYPE_CHECKING:
 SHOWN: Final = 8
 """How many findings `status` and `top` show."""
 
-_STYLES: Final = {"ok": "green", "info": "cyan", "warning": "yellow", "error": "bold red"}
+_STYLES: Final = {
+    "ok": "green",
+    "info": "cyan",
+    "warning": "yellow",
+    "error": "bold red",
+    "ignored": "dim",
+}
 
 
 def message_of(found: FleetFinding) -> str:
@@ -65,7 +72,8 @@ def attention_section(
     """Yield the heading and lines of the worst findings, or nothing if there are none."""
     if found:
         yield Text("Needs attention", style="bold cyan")
-        rows = ((each.severity, each.code, message_of(each)) for each in found[:SHOWN])
+        worst = sorted(by_severity(found)[:SHOWN], key=found.index)
+        rows = ((each.severity, each.code, message_of(each)) for each in worst)
         yield FindingLines(rows, brief=brief)
     if rest := len(found[SHOWN:]):
         yield Text(f"and {rest} more; to list all, run: {suggested('doctor')}", style="dim")
