@@ -48,7 +48,8 @@ def test_a_pause_shows_in_status_and_doctor(store):
     the command that resumes the queue.
     """
     store.queue("mail").enqueue(1, EnqueueOpts(run_at=1))
-    assert cli("pause mail") == "queue 'mail' paused\n"
+    outcome, note = cli("pause mail").splitlines()
+    assert (outcome, "still expire" in note) == ("queue 'mail' paused", True)
     assert cli("pause mail --json")["changed"] is False
     assert SyncFleet(store).pause(store.outbox("hooks").backing)
     assert "hooks (paused)" in cli("status")

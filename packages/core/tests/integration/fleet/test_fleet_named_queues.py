@@ -30,6 +30,8 @@ QUEUES = ["mail", "urgent", "idle"]
 
 with_a_url = pytest.mark.parametrize("url", SHARED_ENGINES, indirect=True)
 
+EXPIRY = "jobs with an expiry still expire during the pause\n"
+
 
 @pytest.fixture
 def url(request, tmp_path):
@@ -177,7 +179,7 @@ async def test_commands_know_the_names_that_a_worker_has_declared(store, cli):
     async with running(app):
         await until(lambda: Records(store).get("task/send"))
     for kind, name in (("task", "send"), ("queue", "mail"), ("queue", "idle")):
-        assert f"{kind} {name!r} paused\n" == await cli(f"pause {name}")
+        assert f"{kind} {name!r} paused\n{EXPIRY}" == await cli(f"pause {name}")
     await cli("enqueue send {}")
     assert ["send@mail"] == await store.queues()
     assert "no named queue 'mial'" in await cli("enqueue send@mial {}")
@@ -289,7 +291,7 @@ async def test_commands_name_the_paused_queue_that_stops_a_task(cli):
     TASK` for one of the tasks says that `mail` is still paused.
     """
     for name in ("idle", "mail"):
-        assert f"queue {name!r} paused\n" == await cli(f"pause {name}")
+        assert f"queue {name!r} paused\n{EXPIRY}" == await cli(f"pause {name}")
     assert "did you mean 'urgent'?" in await cli("resume urgnt")
     status = await cli("status")
     for text in ("mail (paused)", "digest (paused: mail)", "send (partly paused: mail)"):

@@ -1,20 +1,16 @@
-"""`pause`, `resume`, `cancel`, `run-now` and `workers`."""
+"""`pause`, `resume`, `cancel` and `run-now`."""
 
 from __future__ import annotations
 
 import shlex
 from typing import TYPE_CHECKING, Any
 
-import attrs
 import click
-from rich.text import Text
 
 from alkstore_core._display.states import state_label
 from alkstore_core._state.celery_messages import needs_canvas_note
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
 from alkstore_core._state.selection import select
-from alkstore_core._state.serving import SILENT_S
-from alkstore_core._state.started import read_started
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
@@ -23,21 +19,15 @@ from alkstore_core.cli._open_store import opened, run, selected
 from alkstore_core.cli._params import json_option, outbox_option, url_option
 from alkstore_core.cli._prompts import mention_absence, shared_queue
 from alkstore_core.cli._render.escaping import shown
-from alkstore_core.cli._render.numbers import age, until
-from alkstore_core.cli._render.output import emit, show
-from alkstore_core.cli._render.tables import Column, Sheet
+from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._short_names import is_in_use
-from alkstore_core.support.names import outbox_behind
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from alkstore_core import Job, Store
-    from alkstore_core.fleet import WorkerInfo, WorkerQueue
 
 
 @click.command(short_help="Pause a queue, task or named queue.")
@@ -49,9 +39,11 @@ def pause(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
     """Stop workers from starting the jobs of a queue, task or named queue.
 
     Running jobs finish and enqueueing continues. The pause lasts until `alkstore resume`, across
-    restarts. Your own claim loops are not affected.
+    restarts. Jobs with an expiry still expire. Your own claim loops are not affected.
     """
     _report(*run(_set_paused(url, queue, outbox=outbox, paused=True)), as_json=as_json)
+    if not as_json:
+        say("jobs with an expiry still expire during the pause")
 
 
 @click.command()
@@ -110,26 +102,6 @@ def run_now(
     else:
         number, state = run(_extra_run(url, name))
     _report(f"job {number} is {state}", {"id": number}, as_json=as_json)
-
-
-@click.command()
-@json_option
-@url_option
-def workers(url: str | None, *, as_json: bool) -> None:
-    """List live workers, their queues and running jobs.
-
-    Of a worker with more than five queues and tasks, only the busiest are named; --json has all.
-
-    A killed worker stays listed for up to 45 seconds. Stream consumers and
-    your own claim loops are not listed.
-    """
-    found, tasks, now = run(_workers(url))
-    if as_json:
-        emit({"at": now, "workers": [attrs.asdict(worker) for worker in found]})
-    elif found:
-        _show_workers(found, tasks, now)
-    else:
-        say("no live workers")
 
 
 def _report(text: str, fields: dict[str, Any], *, as_json: bool) -> None:
@@ -257,70 +229,3 @@ async def _state_of(store: Store, job: Job) -> str:
     standing, (reason,) = job.standing(await store.now()), await explain(store, (job,))
     label = standing if standing == "ready" else state_label(standing)
     return f"{label}, waiting for {reason}" if reason else label
-
-
-async def _workers(url: str | None) -> tuple[list[WorkerInfo], dict[int, str], int]:
-    async with opened(url) as store:
-        started = (await read_started(Records(store))).values()
-        tasks = {job.id: call.task for job in started if (call := call_in(job.payload))}
-        return await Fleet(store).workers(), tasks, await store.now()
-
-
-def _show_workers(found: Sequence[WorkerInfo], tasks: dict[int, str], now: int) -> None:
-    process = Column("process", long=True, wrap=True)
-    columns = [process, Column("uptime", right=True), Column("seen", right=True)]
-    columns.append(Column("queues (running/limit)", long=True, wrap=True))
-    rows = [
-        (
-            f"{worker.host}:{worker.pid}",
-            age(now - worker.started_at),
-            (until(worker.seen_at, now) if worker.seen_at < now else "now")
-            + (" (may have died)" if now - worker.seen_at > SILENT_S else ""),
-            _loads(worker.queues),
-        )
-        for worker in found
-    ]
-    show(Sheet("Workers", columns, rows))
-    jobs = [
-        (
-            f"{w.host}:{w.pid}",
-            _label(job.queue) + (f" ({tasks[job.id]})" if job.id in tasks else ""),
-            str(job.id),
-            str(job.attempt),
-            age(now - job.started_at),
-        )
-        for w in found
-        for job in w.jobs
-    ]
-    if jobs:
-        columns = [process, Column("queue", long=True, wrap=True)]
-        columns += [Column(title, right=True) for title in ("id", "attempt", "running for")]
-        show(Text(), Sheet("Running jobs", columns, jobs))
-
-
-def _label(queue: str) -> str:
-    outbox = outbox_behind(queue)
-    return queue if outbox is None else f"outbox {outbox}"
-
-
-def _loads(queues: Sequence[WorkerQueue]) -> str:
-    """Format a worker's queues, each with its running jobs and concurrency limit.
-
-    If there are more than five queues, list the five busiest and only count the rest.
-    """
-    most = 5
-    if len(queues) <= most:
-        return ", ".join(map(_load, queues))
-    busy = sorted((queue for queue in queues if queue.running), key=lambda queue: -queue.running)
-    parts = [_load(queue) for queue in busy[:most]]
-    if busy[most:]:
-        parts.append(f"{len(busy) - most} more busy")
-    if idle := [queue for queue in queues if not queue.running]:
-        stopping = " (stopping)" if any(queue.stopping for queue in idle) else ""
-        parts.append(f"{len(idle)} idle{stopping}")
-    return ", ".join(parts)
-
-
-def _load(queue: WorkerQueue) -> str:
-    stopping = ", stopping" if queue.stopping else ""
-    return f"{_label(queue.name)} ({queue.running}/{queue.concurrency}{stopping})"
