@@ -110,6 +110,9 @@ def visit(browser, served):
             asked[0].send_keys(TOKEN)
             asked[0].submit()
             WebDriverWait(browser, 20, 0.02).until(lambda b: b.find_elements("id", "live"))
+            # The header can be there before the rest of the page.
+            is_loaded = "return document.readyState === 'complete'"
+            WebDriverWait(browser, 20, 0.02).until(lambda b: b.execute_script(is_loaded))
         return browser
 
     return go

@@ -60,10 +60,11 @@ def test_refreshing_can_be_stopped(served, visit):
 
 
 def test_a_hidden_tab_does_not_refresh(served, visit):
-    """While the browser tab with the status page is hidden, the page requests no updates. When the
-    tab becomes visible again, the page shows a queue that was created in the meantime.
+    """While the browser tab with a queue's page is hidden, the page requests no updates. When the
+    tab becomes visible again, the page shows a job that was enqueued in the meantime.
     """
-    browser = visit()
+    served.do(served.store.queue("q").enqueue(0))
+    browser = visit("queue?queue=q")
     hide = """Object.defineProperty(document, "hidden", {value: HIDDEN, configurable: true});
     document.dispatchEvent(new Event("visibilitychange"))"""
     hidden = {"source": hide.replace("HIDDEN", "true")}
@@ -71,11 +72,12 @@ def test_a_hidden_tab_does_not_refresh(served, visit):
     for begin in (lambda: browser.execute_script(hidden["source"]), browser.refresh):
         begin()
         wait_in_page(browser)  # Let a request in flight finish.
-        assert 0 == requests_while_waiting(browser)
+        # Together, these waits outlast the interval of a hidden overview.
+        assert [requests_while_waiting(browser) for _ in range(2)] == [0, 0]
     browser.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", script)
-    served.do(served.store.queue("q").enqueue(1))
+    served.do(served.store.queue("q").enqueue("a new job"))
     browser.execute_script(hide.replace("HIDDEN", "false"))
-    wait(browser, lambda b: b.find_elements(By.CSS_SELECTOR, "tr[data-key='queue:q']"))
+    wait(browser, lambda b: "a new job" in text(b, "main"))
 
 
 def test_an_open_page_outlasts_a_database_outage(served, visit):

@@ -64,10 +64,10 @@ async def test_an_overdue_schedule_is_marked(look, store, clock):
     """
     await store.schedule("digest", "@every 15m", "mail", None)
     await clock.advance(1000)
-    assert [
-        "digest schedule overdue 1 for 1 min 40 s Start a worker that runs schedules.",
-        "digest for mail @every 15m none recorded overdue, 1 min 40 s ago Run now",
-    ] == rows((await look("/")).text)
+    finding, listed = rows((await look("/")).text)
+    assert finding.startswith("digest schedule overdue 1 for 1 min 40 s")
+    assert "start a worker that runs schedules" in finding.lower()
+    assert listed == "digest for mail @every 15m none recorded overdue, 1 min 40 s ago Run now"
 
 
 async def test_an_empty_store_shows_one_empty_notice(look):

@@ -12,6 +12,7 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from alkstore_core import __version__
+from alkstore_core._display.findings import FINDING_LABELS
 from alkstore_core._display.formatting import attempts, frame_text, percent, run_time, since
 from alkstore_core._display.job_logs import UNFINISHED, numbered
 from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
@@ -165,6 +166,7 @@ def _environment() -> Environment:
     environment.globals.update(
         CANVAS_NOTES=CANVAS_NOTES,
         COUNTS=COUNTS,
+        FINDING_LABELS=FINDING_LABELS,
         UNFINISHED=UNFINISHED,
         current_line=current_line,
         numbered=numbered,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from starlette.exceptions import HTTPException
@@ -15,13 +16,14 @@ from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
-from alkstore_core.fleet._findings import by_task
 from alkstore_core.fleet._fleet import OptionalFleet
+from alkstore_core.fleet._named_workers import findings_by_worker
 from alkstore_core.fleet._scope import parts_of
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.tasks._schedules.control import deleted_tasks
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
+from alkstore_core.web._attention import arrange, buttons
 from alkstore_core.web._charts import history
 from alkstore_core.web._rendering import download
 from alkstore_core.web._views.schedules import stored_refs, undeclared_tasks
@@ -78,7 +80,8 @@ class StorePages:
             visit,
             now=seen.at,
             seen=seen,
-            attention=by_task(attention),
+            attention=arrange(attention),
+            buttons=partial(buttons, periodic, runs),
             retrying={(q.kind, q.name) for q in parts_of(seen) if q.retrying},
             dying={(q.kind, q.name) for q in parts_of(seen) if q.stats.dead},
             listed_schedules={*(t.name for t in periodic), *(s.name for s in seen.schedules)},
@@ -100,18 +103,22 @@ class StorePages:
         )
 
     async def workers(self, _: Request, visit: Visit) -> Response:
-        """List the live worker processes."""
+        """List the live worker processes, starting with those that a finding names."""
         try:
             workers, unsupported = await Fleet(self._store).workers(), None
         except NotSupported as error:
             workers, unsupported = [], str(error)
         now, started = await self._store.now(), (await Activity.read(self._store)).started
         tasks = {job.id: call.task for job in started.values() if (call := call_in(job.payload))}
+        named = await self._single_flight.run(
+            "named workers", lambda: findings_by_worker(self._store, workers)
+        )
         return self._pages.page(
             "workers.html",
             visit,
             now=now,
-            workers=workers,
+            workers=sorted(workers, key=lambda worker: worker.id not in named),
+            named=named,
             tasks=tasks,
             silent_s=SILENT_S,
             unsupported=unsupported,

@@ -12,6 +12,10 @@
   let failures = 0;
   let timer = 0;
   let asking = null;
+  // The overview's title counts the warnings, so it keeps refreshing, slowly, in a hidden tab.
+  const hasCount = Boolean(document.getElementById("attention"));
+  const hiddenPeriod = 12 * period;
+  const isIdle = () => paused || (document.hidden && !hasCount);
 
   // Update `old` to match `fresh` with as few DOM changes as possible.
   function morph(old, fresh) {
@@ -62,7 +66,10 @@
     const fresh = new DOMParser().parseFromString(text, "text/html");
     // Other scripts adjust the new page first, so that text which has not changed stays selected.
     document.dispatchEvent(new CustomEvent("alkstore:fetched", { detail: fresh }));
+    document.title = fresh.title;
     const focused = document.activeElement;
+    const top = (button) => button.getBoundingClientRect().top;
+    const places = [...document.querySelectorAll("#attention button")].map((b) => [b, top(b)]);
     for (const old of document.querySelectorAll("[data-live]")) {
       const next = fresh.getElementById(old.id);
       // Leave a form alone while the user fills it in.
@@ -71,6 +78,10 @@
       if (old.dataset.live !== "notice") morph(old, next);
       else document.getElementById(`${old.id}-changed`).hidden = keys(old) === keys(next);
     }
+    // A click on a button that has just moved was probably meant for another one.
+    for (const [button, before] of places) {
+      if (top(button) !== before) button.animate({ pointerEvents: ["none", "none"] }, 500);
+    }
     // A row loses the focus when it moves.
     if (focused !== document.activeElement) focused.focus({ preventScroll: true });
   }
@@ -78,11 +89,12 @@
   function say(text, trouble) {
     if (says.textContent !== text) says.textContent = text;
     box.classList.toggle("trouble", Boolean(trouble));
+    if (trouble && hasCount) document.title = document.title.replace(/^(\(.+?\) )?/, "(?) ");
   }
 
   function plan(after) {
     clearTimeout(timer);
-    if (!paused && !document.hidden) timer = setTimeout(refresh, after);
+    if (!isIdle()) timer = setTimeout(refresh, document.hidden ? hiddenPeriod : after);
   }
 
   function end(text) {
@@ -102,7 +114,7 @@
       const options = { signal: asking.signal, cache: "no-store", redirect: "manual" };
       const answer = await fetch(url, options);
       const text = await answer.text();
-      if (paused || document.hidden) return;
+      if (isIdle()) return;
       if (answer.type === "opaqueredirect" || [401, 403].includes(answer.status)) {
         return end("Logged out; reload the page");
       }
@@ -112,7 +124,7 @@
       failures = 0;
       say("Live");
     } catch (error) {
-      if (paused || document.hidden) return;
+      if (isIdle()) return;
       failures += 1;
       say("No response; retrying", true);
     } finally {
@@ -129,7 +141,7 @@
     toggle.textContent = paused ? "Start refreshing" : "Stop refreshing";
     if (paused) say("Not refreshing");
     else say("Live");
-    if (paused || document.hidden) clearTimeout(timer);
+    if (isIdle()) clearTimeout(timer);
   }
 
   toggle.addEventListener("click", () => {
@@ -138,10 +150,7 @@
     turn();
     plan(0);
   });
-  document.addEventListener("visibilitychange", () => {
-    clearTimeout(timer);
-    if (!document.hidden) plan(0);
-  });
+  document.addEventListener("visibilitychange", () => plan(0));
 
   // Remove an action's outcome from the URL, so that a reload does not show it again.
   const here = new URL(location.href);
