@@ -105,14 +105,15 @@ def visit(browser, served):
 
     def go(address=""):
         browser.get(served.url + address)
+        # In a browser that has just started, `get` can return before the page is there.
+        WebDriverWait(browser, 20, 0.02).until(
+            lambda b: b.find_elements("css selector", "main > *")
+        )
         asked = browser.find_elements("id", "token")
         if asked:
             asked[0].send_keys(TOKEN)
             asked[0].submit()
             WebDriverWait(browser, 20, 0.02).until(lambda b: b.find_elements("id", "live"))
-            # The header can be there before the rest of the page.
-            is_loaded = "return document.readyState === 'complete'"
-            WebDriverWait(browser, 20, 0.02).until(lambda b: b.execute_script(is_loaded))
         return browser
 
     return go
