@@ -5,7 +5,7 @@ from __future__ import annotations
 import weakref
 from typing import Final
 
-from alkstore_core._attempts.exceptions import Fail, Unhandled, error_type, type_name
+from alkstore_core._attempts.exceptions import Fail, TaskCancelled, Unhandled, error_type, type_name
 
 _imposed: Final = weakref.WeakSet[BaseException]()
 
@@ -20,10 +20,12 @@ def imposed_failure(reason: str) -> Fail:
 
 
 def is_deliberate(error: BaseException | None) -> bool:
-    """Return whether the application raised `Fail`, in the job or in its step or child."""
+    """Return whether the application raised `Fail`, also in a step or child, or cancelled one."""
     if error is None or not issubclass(type(error), Fail):
         return False
     if type(error) is Unhandled:
+        if type(error.__cause__) is TaskCancelled:
+            return True
         # Of an error in a child or in an earlier run, only the name of the class is stored.
         return error_type(error) in _names_of(Fail)
     return type(error) is not Fail or error not in _imposed

@@ -44,7 +44,7 @@ class Trend(NamedTuple):
         if not self.is_moving:
             return f"see first whether the running jobs hang or fail; if not, {more_capacity}"
         if self.per_minute < 0:
-            return f"wait, or if that takes too long, {more_capacity}"
+            return f"wait for it to drain; if that is too slow: {more_capacity}"
         if self.per_minute > 0:
             return (
                 "see first what enqueues the jobs, since no number of workers keeps up with a task "

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections import defaultdict
+from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._display.formatting import age
@@ -34,6 +34,7 @@ IN_A_ROW: Final = 3
 """Fewer deaths may be chance. `worth_following` keeps this many."""
 SOON_S: Final = 3600
 """If the next run is further away than this, it does not make up for a dead one."""
+RARE: Final = 0.1
 MOST_READ: Final = 4 * PAGE
 """How many dead runs are searched for those of task schedules."""
 
@@ -49,8 +50,13 @@ class _Candidate(NamedTuple):
     """Those with the same value share a finding."""
 
 
-async def check_failing(scope: Scope, periodic: Sequence[Schedule]) -> list[FleetFinding]:
-    """Report each schedule whose runs have died since its last success."""
+async def check_failing(
+    scope: Scope, periodic: Sequence[Schedule], sample: Sequence[Schedule]
+) -> list[FleetFinding]:
+    """Report each schedule whose runs have died since its last success.
+
+    `sample` has the first task schedules.
+    """
     records = scope.records
     if not (dead := await records.reader().scan_previews(DEAD_RUN_PREFIX, "", MOST_READ, 1)):
         return []
@@ -62,10 +68,12 @@ async def check_failing(scope: Scope, periodic: Sequence[Schedule]) -> list[Flee
     for key, runs in (await follow_runs(records.reader(), last_runs)).items():
         schedule, deaths = by_key[key], sorted(r.death for r in since_success(runs) if r.death)
         has_lasted = bool(deaths) and scope.is_old(deaths[0].at)
-        if has_lasted and (len(deaths) >= IN_A_ROW or _is_infrequent(schedule, deaths[0].at)):
+        if has_lasted and (len(deaths) >= IN_A_ROW or _is_infrequent(schedule, deaths[-1].at)):
             groups[schedule.group][schedule] = deaths
     is_partial = len(dead) == MOST_READ
-    return [_failing(group, scope.seen.at, is_partial=is_partial) for group in groups.values()]
+    counts = Counter(each.task for each in sample)
+    failing = [group for task, group in groups.items() if not _is_rare(group, counts[task])]
+    return [_failing(group, scope.seen.at, is_partial=is_partial) for group in failing]
 
 
 async def _task_schedules_of(scope: Scope, jobs: Sequence[str]) -> list[Schedule]:
@@ -90,9 +98,19 @@ def _is_infrequent(schedule: _Candidate, died_at: int) -> bool:
     try:
         if schedule.key.startswith(QUEUE_SCHEDULE):
             return parse_every(schedule.spec) > SOON_S
-        return timetable_for(schedule.spec, 1).next_after(died_at) - died_at > SOON_S
+        timetable = timetable_for(schedule.spec, 1)
+        first = last = timetable.next_after(died_at)
+        for _ in range(IN_A_ROW):
+            last = timetable.next_after(last)
     except (AlkstoreError, ValueError):  # This host may lack the time zone.
         return False
+    # A schedule that runs all through office hours is frequent, even on Friday evening.
+    return first - died_at > SOON_S and last - first > IN_A_ROW * SOON_S
+
+
+def _is_rare(group: dict[_Candidate, list[RunDeath]], schedules: int) -> bool:
+    """Return whether a few of a task's many schedules have each had only one dead run."""
+    return len(group) < schedules * RARE and all(len(each) == 1 for each in group.values())
 
 
 def _failing(

@@ -17,6 +17,7 @@ from alkstore_core._state.statistics.minutes import is_shared, queue_and_task
 from alkstore_core._state.statistics.setbacks import (
     KEEP_S,
     LOST_CLAIM,
+    NO_ERROR,
     merged,
     read_examples,
     read_setbacks,
@@ -26,12 +27,14 @@ from alkstore_core.fleet._failure_facts import FAILING_AFTER, Facts, FailingPeri
 from alkstore_core.fleet._failure_rules import MANY_RETRIES, classify
 from alkstore_core.fleet._findings import FleetFinding, Subject
 from alkstore_core.fleet._snooze_checks import check_snoozes
+from alkstore_core.jobs import EXHAUSTED
 from alkstore_core.support.names import backing_queue
 from alkstore_core.support.stored_names import WORKER_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterator, Mapping
 
+    from alkstore_core._state.crash_loops import CrashLoop
     from alkstore_core._state.statistics.setbacks import Reports
     from alkstore_core.fleet._failure_rules import Dying, Failing, Verdict
     from alkstore_core.fleet._scope import Scope
@@ -72,6 +75,8 @@ async def check_setbacks(scope: Scope) -> list[FleetFinding]:
         cases.append(_Case(subject, scope.queues.get(name), verdict, example))
     errors = await read_examples(scope.records, (key for each in cases for key in _examples(each)))
     found = _bad_hosts(cases, pids, errors, scope.seen.at)
+    if (loop := scope.crash_loop) and all(each.subject.name != loop.host for each in found):
+        found.append(_crashing(loop))
     for case in cases:
         if failing := case.verdict.failing:
             found.append(_failing(case, failing, errors.get(case.example, ""), scope.seen.at))
@@ -94,7 +99,7 @@ async def _read_facts(scope: Scope, reports: Reports, live: Collection[str]) -> 
     # Older workers count failures without describing them.
     split = {queue_and_task(name)[0] for name in reports.failures if is_shared(name)}
     counted = {n for n, q in queues.items() if (q.retrying or q.stats.dead) and n not in split}
-    restarts = await _read_restarts(scope)
+    restarts, dead = await _read_restarts(scope), await scope.deaths()
     names = sorted({*reports.failures, *counted, *restarts})
     series = await read_series(scope.records, names, now - KEEP_S, now) if names else {}
     # Only the time before an outage tells it from polling, however long ago that is.
@@ -109,6 +114,7 @@ async def _read_facts(scope: Scope, reports: Reports, live: Collection[str]) -> 
             history=series[name],
             reports=reports.failures.get(name, ()),
             deaths=reports.deaths.get(name, ()),
+            exhausted=[each.at for each in dead.get(name, ()) if each.error == EXHAUSTED],
             live=live,
             restarts=restarts.get(name),
             dead=None if is_shared(name) else 0,
@@ -158,11 +164,15 @@ def _bad_hosts(
         certain = [pair for pair in pairs if pair[1].is_warning]
         subject, worst = max(certain or pairs, key=lambda pair: pair[1].period.failed)
         subjects, workers = zip(*certain or pairs, strict=True)
-        ids = sorted({each.report.process for each in workers})
+        ids = sorted({each.report.process for each in workers} & pids.keys())
         failed = sum(each.period.failed for each in workers)
         since = min(each.since for each in workers)
-        numbers = ", ".join(str(pids[each]) for each in ids)
-        detail = f"processes {numbers} have" if len(ids) > 1 else f"process {numbers} has"
+        # Name the process to stop. A supervisor would only replace its child.
+        numbers = sorted({each.report.supervisor or pids[each.report.process] for each in workers})
+        listed = ", ".join(map(str, numbers))
+        detail = f"processes {listed} have" if len(numbers) > 1 else f"process {listed} has"
+        if any(each.report.supervisor for each in workers):
+            detail += ", with supervised children,"
         detail += f" failed {failed} of {sum(each.period.attempts for each in workers)} attempts"
         detail += f" at {subject}" + (f" and {n} more" if (n := len(set(subjects)) - 1) else "")
         detail += ", which other workers complete"
@@ -183,6 +193,18 @@ def _bad_hosts(
             )
         )
     return found
+
+
+def _crashing(loop: CrashLoop) -> FleetFinding:
+    """Name the host of a crash loop. That is no warning, since its jobs may not be affected."""
+    return FleetFinding(
+        subject=Subject("worker", loop.host),
+        code="worker.failing",
+        severity="info",
+        text=f"worker processes on {loop.host!r} keep dying: {loop.cause}",
+        detail=f"its processes keep dying: {loop.cause}",
+        advice="read that worker's log to see whether its host, its code or a job is the cause",
+    )
 
 
 def _failing(case: _Case, failing: Failing, error: str, now: int) -> FleetFinding:
@@ -209,7 +231,7 @@ def _remedy(case: _Case, failing: Failing, error: str) -> tuple[str, tuple[str, 
     """Return the advice for failing work, and its commands."""
     if case.verdict.bad_workers:
         return _stop_workers(case), ()
-    if failing.cause == "expected":
+    if failing.cause == "expected" and not case.verdict.dying:
         return _IF_EXPECTED, ()
     advice = _KEEP_CLAIMS if case.example == LOST_CLAIM else "fix the cause"
     # A task that shares its queue cannot be paused alone, and a pause would stop the others too.
@@ -231,7 +253,10 @@ def _stop_workers(case: _Case) -> str:
 def _dying(case: _Case, dying: Dying, error: str, now: int) -> FleetFinding:
     text = f"jobs of {case.subject} keep dying, {dying.jobs} in {age(now - dying.since)}"
     text += f" and the last {age(now - dying.at)} ago"
-    advice = "find what the dead jobs have in common, fix that and redrive them"
+    advice = "fix what the dead jobs have in common, or raise `max_attempts` if the error passes"
+    if dying.example in {LOST_CLAIM, NO_ERROR} or error.startswith(CRASHED):
+        advice = _KEEP_CLAIMS
+    advice += "; then redrive the jobs that are still needed"
     return FleetFinding(
         subject=case.subject,
         code="queue.dying",

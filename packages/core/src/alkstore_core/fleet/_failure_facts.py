@@ -34,6 +34,8 @@ class Facts:
     reports: Sequence[Failures] = ()
     """One for each worker that describes its failures, which older ones do not."""
     deaths: Sequence[Deaths] = ()
+    exhausted: Sequence[int] = ()
+    """When the newest dead jobs without an error died. Their workers may have died first."""
     live: Collection[str] = ()
     """The ids of the worker processes that are running."""
     due: int = 0

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from alkstore_core._state.raised import RECENT_S
 from alkstore_core._state.statistics.history import Totals
-from alkstore_core._state.statistics.minutes import MINUTE
-from alkstore_core._state.statistics.setbacks import KEEP_S, RECOVERED, merged
+from alkstore_core._state.statistics.minutes import HOUR, MINUTE
+from alkstore_core._state.statistics.setbacks import KEEP_S, NO_ERROR, RECOVERED, SUPERVISOR, merged
 from alkstore_core.fleet._failure_facts import (
     FAILING_AFTER,
     find_period,
@@ -85,9 +85,7 @@ def _find_failing(facts: Facts) -> Failing | None:
     of_jobs = find_period(jobs, 0)
     if not (period := of_attempts or of_jobs):
         return None
-    # A minute counts what was written in it, which can be a little later than the failure.
-    if (report := merged(facts.reports)) and report.at < period.last - MINUTE:
-        report = None
+    report = _report_of(facts, period)
     at = report.at if report else min(period.last + MINUTE - 1, facts.now)
     if not _goes_on(facts, report, at):
         return None
@@ -105,6 +103,15 @@ def _find_failing(facts: Facts) -> Failing | None:
     is_warning = cause not in {"expected", "unknown"} and at - since >= facts.max_age
     unit: Final = "attempts" if of_attempts else "jobs that ended"
     return Failing(cause, is_warning, since, period, unit)
+
+
+def _report_of(facts: Facts, period: FailingPeriod) -> Failures | None:
+    """Return what is known of the latest failures, or `None` if only their minute is."""
+    report = merged([each for each in facts.reports if each.process != SUPERVISOR])
+    if not (report and report.is_expected):  # A crash does not turn the earlier polls into errors.
+        report = merged(facts.reports)
+    # A minute counts what was written in it, which can be a little later than the failure.
+    return report if report and report.at >= period.last - MINUTE else None
 
 
 def _goes_on(facts: Facts, report: Failures | None, at: int) -> bool:
@@ -136,8 +143,14 @@ def _is_outage(facts: Facts, report: Failures) -> bool:
     lasted = report.at - (max(report.since, last_success) if is_exact else first_failure)
     if lasted < facts.max_age:
         return False
-    polls = sum(each.failed for at, each in history.items() if at < last_success) >= successes
-    return not polls or lasted > 2 * _longest_wait(history)
+    earlier = total_of(each for at, each in history.items() if at < last_success)
+    if earlier.failed >= successes:  # It polls.
+        oldest = min(at for at, each in history.items() if each.failed or each.succeeded)
+        is_cut_off = facts.now - oldest > 24 * HOUR and not history[oldest].succeeded
+        return not is_cut_off and lasted > 2 * _longest_wait(history)
+    # In a first batch of polls, a few may succeed at once.
+    before = successes - sum(each.successes_between for each in facts.reports)
+    return max(earlier.succeeded, before) >= RECOVERED
 
 
 def _longest_wait(history: Mapping[int, Totals]) -> int:
@@ -152,17 +165,22 @@ def _longest_wait(history: Mapping[int, Totals]) -> int:
 
 
 def _find_dying(facts: Facts) -> Dying | None:
-    if not facts.deaths or facts.dead == 0:
+    if facts.dead == 0:
         return None
-    return next(filter(None, (_steady_deaths(facts, *rate) for rate in DEATH_RATES)), None)
+    reported = [(b, a, n, each.example) for each in facts.deaths for a, b, n in each.times]
+    # These are judged apart, because some of them may have been reported too.
+    exhausted = [(at, at, 1, NO_ERROR) for at in facts.exhausted]
+    for rows in filter(None, (reported, exhausted)):
+        for gap, share in DEATH_RATES:
+            if dying := _steady_deaths(facts, sorted(rows, reverse=True), gap, share):
+                return dying
+    return None
 
 
-def _steady_deaths(facts: Facts, gap: int, share: float) -> Dying | None:
+def _steady_deaths(
+    facts: Facts, rows: list[tuple[int, int, int, str]], gap: int, share: float
+) -> Dying | None:
     """Return the latest deaths that are at most `gap` seconds apart, unless they are too few."""
-    rows = [
-        (last, first, n, each.example) for each in facts.deaths for first, last, n in each.times
-    ]
-    rows.sort(reverse=True)
     at, since, _, example = rows[0]
     count, longest_gap, minutes = 0, 0, set[int]()
     for last, first, number, _ in rows:

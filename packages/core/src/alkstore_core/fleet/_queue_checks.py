@@ -14,7 +14,7 @@ from alkstore_core.fleet._backlogs import Trend, read_trends
 from alkstore_core.fleet._blocked import longest_blocked, longest_waiting_clean_ups
 from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._findings import IF_IT_HANGS, FleetFinding, operand
-from alkstore_core.fleet._latest_deaths import Death, commonest, latest_deaths
+from alkstore_core.fleet._latest_deaths import Death, commonest
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import is_own_worker_id
 
@@ -37,7 +37,7 @@ async def check_queues(scope: Scope) -> list[FleetFinding]:
     """Report what the counts of each stored queue show, with its cause."""
     queues, records = scope.queues, Records(scope.store)
     dead = {name: q.stats.dead for name, q in queues.items() if q.stats.dead}
-    deaths = await latest_deaths(scope.store, dead)
+    deaths = await scope.deaths()
     waiting = [name for name, q in queues.items() if q.stats.ready or q.stats.expired]
     causes = await Causes.read(records, waiting, scope.names)
     trends = await read_trends(scope, [name for name, q in queues.items() if _is_late(scope, q)])

@@ -64,8 +64,8 @@ async def check_schedules(scope: Scope) -> list[FleetFinding]:
             advice = scope.start_advice(_START_OR_REMOVE)
             fix = () if scope.crash_loop else (f"schedules remove {operand(each.name)}",)
             found.append(_late("periodic task", each.name, due, now, advice=advice, commands=fix))
-    found += await check_failing(scope, periodic)
     saved = [each async for each in scan_schedules(records, SCHEDULE_PREFIX, limit=SAMPLE)]
+    found += await check_failing(scope, periodic, saved)
     if saved:
         found += await _check_due(scope)
         undeclared = await check_scheduled_tasks(scope.names, saved)

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import TYPE_CHECKING
 
-from attrs import frozen
+from attrs import field, frozen
 
 from alkstore_core._state.crash_loops import CrashLoop, read_crash_loop
 from alkstore_core._state.statistics.minutes import is_shared, queue_and_task
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._findings import Subject
+from alkstore_core.fleet._latest_deaths import Death, latest_deaths
 from alkstore_core.support.names import backing_queue, outbox_behind
 
 if TYPE_CHECKING:
@@ -34,6 +36,8 @@ class Scope:
     max_age: int
     max_lag: int
     crash_loop: CrashLoop | None = None
+    _deaths: dict[str, list[Death]] = field(init=False, factory=dict)
+    _reading_deaths: asyncio.Lock = field(init=False, factory=asyncio.Lock)
 
     @classmethod
     async def read(cls, store: Store, seen: Overview, max_age: int, max_lag: int) -> Scope:
@@ -49,6 +53,14 @@ class Scope:
             max_lag=max_lag,
             crash_loop=await read_crash_loop(OptionalRecords(store)),
         )
+
+    async def deaths(self) -> dict[str, list[Death]]:
+        """Sample the newest dead jobs of each stored queue that has any, once for all checks."""
+        async with self._reading_deaths:
+            if not self._deaths:
+                dead = {name: q.stats.dead for name, q in self.queues.items() if q.stats.dead}
+                self._deaths.update(await latest_deaths(self.store, dead))
+        return self._deaths
 
     def is_old(self, time: int) -> bool:
         """Return whether a time is more than `max_age` ago."""

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
+
+from attrs import astuple, evolve
 
 from alkstore_core._state.raised import RECENT_S
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.minutes import MINUTE
-from alkstore_core._state.statistics.setbacks import RECOVERED
+from alkstore_core._state.statistics.setbacks import OWN_MINUTES, RECOVERED
 from alkstore_core.fleet._failure_facts import find_period, passed, start_of, total_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Iterable, Iterator, Mapping
 
     from alkstore_core._state.statistics.setbacks import Failures
     from alkstore_core.fleet._failure_facts import Facts, FailingPeriod
@@ -25,8 +28,12 @@ TIMES_WORSE: Final = 3
 """How many times the other workers' share of failures a bad worker has at least."""
 CHANCE: Final = 1e-6
 """How unlikely its failures must be as bad luck. Every scrape tests every worker and task."""
+JOBS_PER_PROCESS: Final = 3
+"""Processes that run fewer jobs each can fail them all by chance."""
 LATELY: Final = 3
 """The others must still have completed jobs during so many of a bad worker's last minutes."""
+
+_REPLACED: Final = "replaced"
 
 
 class BadWorker(NamedTuple):
@@ -50,7 +57,8 @@ class _Suspect(NamedTuple):
 def find_bad_workers(facts: Facts) -> list[BadWorker]:
     """Compare each worker that fails many attempts with those that do not, in the same minutes."""
     reports = {each.process: each for each in sorted(facts.reports, key=lambda each: each.at)}
-    suspects = [one for each in reports.values() if (one := _suspect(each, facts.now))]
+    joined = _join_replaced(reports.values(), facts)
+    suspects = [one for each in joined if (one := _suspect(each, facts.now))]
     if not suspects or {*facts.live} <= {each.report.process for each in suspects}:
         return []
     others = _without(facts.recent, suspects)
@@ -59,12 +67,44 @@ def find_bad_workers(facts: Facts) -> list[BadWorker]:
     for each in worse:
         report, since = each.report, _start_on_host(each, worse)
         has_lasted = report.at - since >= facts.max_age
-        is_fault = not (report.is_expected or report.is_deliberate)
+        kills = total_of(each.minutes.values()).dead >= DIFFERENT_JOBS
+        is_fault = (kills or not report.is_expected) and not report.is_deliberate
         # For a minute or two, this may be the first worker to meet an outage.
         is_clear = has_lasted or report.at - since > 2 * MINUTE
-        if report.process in facts.live and is_clear:
+        is_restarting = report.process == _REPLACED and facts.now - report.at < MINUTE
+        if (report.process in facts.live or is_restarting) and is_clear:
             found.append(BadWorker(report, each.period, since, has_lasted and is_fault))
     return found
+
+
+def _join_replaced(reports: Iterable[Failures], facts: Facts) -> Iterator[Failures]:
+    """Treat a supervisor's successive processes as one worker, if they fail nearly everything.
+
+    With `--max-jobs`, each may run too few jobs to stand out. A process without failures has no
+    report, so joining the others in any case would exaggerate their share.
+    """
+    groups = defaultdict(list)
+    for each in reports:
+        if facts.now - each.at < max(RECENT_S, 2 * facts.max_age):
+            groups[each.host, each.supervisor or each.process].append(each)
+    for group in groups.values():
+        live = [each.process for each in group if each.process in facts.live]
+        minutes = defaultdict[int, Totals](Totals)
+        for at, *counts in (row for each in group for row in each.minutes):
+            minutes[at].add(Totals(*counts))
+        total, jobs = total_of(minutes.values()), sum(each.jobs for each in group)
+        is_replaced = len(group) > max(len(live), 1)
+        is_total = total.failed >= 9 * total.succeeded and jobs >= JOBS_PER_PROCESS * len(group)
+        if not (is_replaced and is_total):
+            yield from group
+            continue
+        yield evolve(
+            max(group, key=lambda each: each.at),
+            process=live[-1] if live else _REPLACED,
+            since=min(each.since for each in group),
+            jobs=jobs,
+            minutes=[(at, *astuple(each)) for at, each in minutes.items()],
+        )
 
 
 def _suspect(report: Failures, now: int) -> _Suspect | None:
@@ -75,7 +115,10 @@ def _suspect(report: Failures, now: int) -> _Suspect | None:
     until_last = {at: each for at, each in minutes.items() if at <= report.at or each.failed}
     if not (period := find_period(until_last, 0, FAILURES_PER_SUCCESS)):
         return None
-    return _Suspect(report, minutes, period, start_of(period, minutes, report.since, report.at))
+    since = start_of(period, minutes, report.since, report.at)
+    if len(minutes) == OWN_MINUTES and period.first == min(minutes):
+        since = min(since, report.began or since)
+    return _Suspect(report, minutes, period, since)
 
 
 def _without(history: Mapping[int, Totals], suspects: Iterable[_Suspect]) -> dict[int, Totals]:

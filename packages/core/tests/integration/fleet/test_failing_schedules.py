@@ -225,7 +225,7 @@ async def test_the_failing_schedules_of_a_task_are_found_among_many(backup):
     await backup.declare()
     for tenant in range(600):
         await report.bind(tenant).schedule(f"report-{tenant:03}", every=DAY)
-    await backup.runs(None)
+    await backup.runs(None, None)
     assert [(e.subject.name, e.count) for e in await backup.warnings()] == [("report-598", 2)]
 
 
@@ -257,3 +257,56 @@ async def test_a_run_that_the_application_fails_itself_does_not_warn(backup, sto
     await clock.advance(HOUR)
     await backup.work()
     assert not await backup.warnings()
+
+
+@in_memory
+@pytest.mark.parametrize(("cron", "warns"), [("0,30 3 * * *", True), ("0,30 0-3 * * *", False)])
+async def test_the_last_runs_of_a_day_warn_only_if_there_are_few(backup, cron, warns):
+    """The runs at 3:00 and 3:30 die."""
+
+    @backup.app.task(name="backup", cron=cron, max_attempts=1)
+    async def task() -> None:
+        raise DENIED
+
+    await backup.clock.advance(3 * HOUR - 1)
+    await backup.work()
+    backup.every = HOUR // 2
+    await backup.runs(DENIED, DENIED)
+    assert bool(await backup.warnings()) == warns
+
+
+@in_memory
+@pytest.mark.parametrize(("tenants", "days", "warns"), [(1, 1, False), (2, 1, True), (1, 2, True)])
+async def test_one_dead_run_among_many_schedules_is_rare(backup, tenants, days, warns):
+    """It takes a tenth of the schedules, or a second run of the same one."""
+
+    @backup.app.task(name="report", max_attempts=1)
+    async def report(tenant: int) -> None:
+        if tenant < tenants:
+            raise DENIED
+
+    for tenant in range(20):
+        await report.bind(tenant).schedule(f"report-{tenant}", every=DAY)
+    backup.every = DAY
+    await backup.runs(*[DENIED] * days)
+    assert bool(await backup.warnings()) == warns
+
+
+@in_memory
+async def test_a_run_whose_child_is_cancelled_is_no_warning(backup):
+    """The run is dead, but somebody has decided that."""
+
+    @backup.app.task(name="part")
+    async def part() -> None:
+        raise Snooze(HOUR)
+
+    @backup.app.task(name="backup", every=DAY)
+    async def task() -> None:
+        await current_job().call("part", part.bind())
+
+    await backup.work()
+    backup.every = DAY
+    await backup.runs(None)
+    await backup.fleet.cancel_matching(task="part")
+    await backup.work()
+    assert ((await backup.fleet.stats("backup")).dead, await backup.warnings()) == (1, [])

@@ -48,6 +48,7 @@ def report(minutes, **changes):
 
 POLLS, FINAL = {"is_expected": True}, {"is_final": True}
 FEW, MANY = {"retrying": 99}, {"retrying": 100}
+MIXED = {"successes_between": 9}
 BATCH = BAD * 10 + GOOD + IDLE * 30
 
 FAILING = {
@@ -78,6 +79,14 @@ FAILING = {
     "a short outage": (GOOD + BAD * 5, POLLS, MANY, ("expected", False)),
     "an outage with few jobs": (GOOD + BAD * 9, POLLS, FEW, ("expected", False)),
     "polls that first start": ([(4, 0)] + BAD * 9, POLLS, MANY, ("expected", False)),
+    "an outage in the first minute": ([(9, 99)] + BAD * 9, POLLS, MANY, ("outage", True)),
+    "some polls end at once": ([(9, 99)] + BAD * 9, POLLS | MIXED, MANY, ("expected", False)),
+    "yesterday's polls are cut off": (
+        BATCH + IDLE * 1400 + BAD * 60,
+        POLLS,
+        MANY,
+        ("expected", False),
+    ),
     "polls that keep ending": ([(5, 99)] * 20, POLLS, MANY, ("expected", False)),
     "polls that end elsewhere": ([(5, 99)] * 20, POLLS | {"since": 0}, MANY, ("expected", False)),
     "polls that take as long as before": (BATCH + BAD * 19, POLLS, MANY, ("expected", False)),
@@ -92,6 +101,14 @@ def test_failing_attempts(minutes, reported, jobs, expected):
     facts = Facts(now=NOW, max_age=300, history=history(minutes), reports=reports, **jobs)
     found = classify(facts).failing
     assert (found and (found.cause, found.is_warning)) == expected
+
+
+def test_one_crash_does_not_turn_polls_into_errors():
+    """The supervisor's report is the latest, and has the commonest error."""
+    crash = report(BAD, process="supervisor", pattern="crash", pattern_count=9)
+    reports = [crash, report(BAD * 9, **POLLS)]
+    facts = Facts(now=NOW, max_age=300, history=history(BAD * 9), reports=reports, **FEW)
+    assert classify(facts).failing.cause == "expected"
 
 
 ONE = [(100, 1, 1)]
@@ -124,7 +141,7 @@ def test_steady_deaths(minutes, changes, expected):
     assert (found and found.jobs) == expected
 
 
-def bad_workers(workers, stopped=(), **changes):
+def bad_workers(workers, stopped=(), max_age=300, **changes):
     """Return whether each bad worker is a warning. The first letter of its name is its host."""
     parts = [history(each) for each in workers.values()]
     total = {at: total_of(p[at] for p in parts if at in p) for at in set().union(*parts)}
@@ -134,7 +151,7 @@ def bad_workers(workers, stopped=(), **changes):
         if any(row[1] for row in minutes)
     ]
     live = workers.keys() - stopped
-    facts = Facts(now=NOW, max_age=300, history=total, reports=reports, live=live)
+    facts = Facts(now=NOW, max_age=max_age, history=total, reports=reports, live=live)
     return {each.report.process: each.is_warning for each in classify(facts).bad_workers}
 
 
@@ -161,6 +178,13 @@ WORKERS = {
     "bad luck": ({"a": [(0, 1)] * 7, "z": [(1, 0)] * 7}, {}, {}),
     "the same few jobs": ({"a": BAD * 9} | OTHER, {"jobs": 4}, {}),
     "polls": ({"a": BAD * 9} | OTHER, POLLS, {"a": False}),
+    "deaths of failed steps": ({"a": DEAD * 9} | OTHER, POLLS, {"a": True}),
+    "a long max_age": (
+        {"a": [(2, 18)] * 40} | OTHER,
+        {"max_age": 1800, "began": NOW - 2400},
+        {"a": True},
+    ),
+    "earlier stray failures": ({"a": GOOD * 20 + BAD * 4} | OTHER, {"began": 1}, {"a": False}),
     "deliberate": ({"a": BAD * 9} | OTHER, {"is_deliberate": True}, {"a": False}),
     "restarted": (
         {"a": BAD * 3 + IDLE * 3, "a2": BAD * 3} | OTHER,
@@ -180,6 +204,23 @@ WORKERS = {
 def test_bad_workers(workers, changes, expected):
     """Each row gives the workers that are named."""
     assert bad_workers(workers, **changes) == expected
+
+
+@pytest.mark.parametrize(
+    ("counts", "changes", "idle", "is_named"),
+    [
+        ((0, 4), {}, 0, True),
+        ((0, 4), {}, 1, False),
+        ((0, 4), {"supervisor": None}, 0, False),
+        ((0, 2), {"jobs": 2}, 0, False),
+        ((4, 4), {}, 0, False),
+    ],
+)
+def test_processes_that_are_soon_replaced(counts, changes, idle, is_named):
+    """They are named together if they have one supervisor, and each fails several jobs in a row."""
+    short = {f"a{n}": [counts] + IDLE * (n + idle) for n in range(7)}
+    found = bad_workers(short | OTHER, stopped=short, **{"supervisor": 7, "jobs": 4} | changes)
+    assert [*found.values()] == [True] * is_named
 
 
 @pytest.mark.parametrize("share", [0.05, 0.2, 0.3, 0.6])

@@ -1,10 +1,12 @@
 """Running workers report the facts from which failing work and bad workers are found."""
 
 import asyncio
+import json
 import os
 import platform
 import threading
-from unittest.mock import patch
+from collections import defaultdict
+from unittest.mock import Mock, patch
 
 import pytest
 from fleet_rig import START, running
@@ -20,6 +22,7 @@ from alkstore_core import (
     current_job,
     open_store,
 )
+from alkstore_core._attempts.outcomes import Setback
 from alkstore_core._state.statistics import history
 from alkstore_core._state.statistics.setbacks import read_setbacks
 from alkstore_core._store.records import Records
@@ -28,6 +31,8 @@ from alkstore_core._supervisor.recovery import recover
 from alkstore_core.worker import Worker
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
 from alkstore_core.worker._loop.reporting import reporter
+from alkstore_core.worker._loop.reporting.recent import RecentCounts
+from alkstore_core.worker._loop.reporting.setbacks import Setbacks
 
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 
@@ -66,8 +71,13 @@ async def counts(site):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
-async def test_a_worker_is_named_although_every_retry_succeeds_elsewhere(site, url, clock):
-    """The finding has its host, process and error, and ends when the worker stops."""
+@pytest.mark.parametrize("supervisor", [None, 7])
+async def test_a_worker_is_named_although_every_retry_succeeds_elsewhere(
+    site, url, clock, supervisor, monkeypatch
+):
+    """The finding has its host, the process to stop and the error, and ends when that stops."""
+    monkeypatch.setattr(Setbacks, "supervisor", supervisor)
+    process = "7 has, with supervised children," if supervisor else f"{os.getpid()} has"
 
     def declare(at, error):
         @at.app.task(name="t", backoff=9999)
@@ -102,7 +112,7 @@ async def test_a_worker_is_named_although_every_retry_succeeds_elsewhere(site, u
             assert (found.code, found.subject.name) == ("worker.failing", platform.node())
             assert (found.workers, found.commands) == ((named.id,), ())
             assert found.detail == (
-                f"process {os.getpid()} has failed 40 of 40 attempts at task 't', which other "
+                f"process {process} failed 40 of 40 attempts at task 't', which other "
                 "workers complete: OSError: stale file handle"
             )
             assert [(40, 0, None), (0, 40, "OSError: stale file handle")] == [
@@ -358,3 +368,34 @@ async def test_a_supervisor_reports_the_jobs_that_keep_crashing(site, successes,
             site.store, Report(pid=0, worker_ids=["child"]), "worker process died: SIGKILL"
         )
     assert (await warnings(site, 300))[code].detail == "worker process died: SIGKILL"
+
+
+async def test_jobs_that_keep_dying_with_their_workers_are_a_warning(site):
+    """Each has too few attempts to stand out, and only its dead row tells of it."""
+    task = site.app.task(site.run, name="t", visibility_timeout=30, max_attempts=1)
+    for _ in range(7):
+        await site.clock.advance(61)
+        await task.enqueue()
+        await site.store.queue("t").claim_one("killed")
+    assert "crashes its worker" in (await warnings(site, 300))["queue.dying"].detail
+
+
+@pytest.mark.parametrize(("successes", "began", "between"), [(49, 0, 49), (50, 100, 0)])
+def test_a_report_dates_its_failures_and_counts_their_jobs(successes, began, between):
+    """Only a long run of successes ends them. Many steps of one job do not crowd out another."""
+    setbacks = Setbacks(totals := defaultdict(history.Totals))
+    setbacks.failed("t", Mock(id=1), Setback("failed"), 0, is_final=False)
+    totals["t"].succeeded += successes
+    for _ in range(60):
+        setbacks.failed("t", Mock(id=2), Setback("failed"), 100, is_final=False)
+    (report,) = json.loads(setbacks.record(100, 100, "p", RecentCounts()).value)["failures"]
+    assert (report["began"], report["successes_between"], report["jobs"]) == (began, between, 2)
+
+
+@in_memory
+async def test_a_crash_loop_names_its_host_although_no_job_waits(site):
+    """Other workers may be doing all the work."""
+    await recover(site.store, Report(pid=0, worker_ids=[]), "died", loop_cause="SIGSEGV")
+    (found,) = await site.findings()
+    assert (found.code, found.severity) == ("worker.failing", "info")
+    assert found.text.endswith(f"{platform.node()!r} keep dying: SIGSEGV")

@@ -144,7 +144,8 @@ async def check_findings(world):
     for found in await Fleet(world.client.store).findings(max_age=0):
         if found.code == "job.slow" and is_stale:
             continue
-        claims = _attempts_of(history, found.subject.task)
+        # If a failover has lost the list of tasks, the subject is only a queue.
+        claims = _attempts_of(history, found.subject.task or found.subject.name.partition("@")[0])
         failures = sum(
             each.action not in {"ack", "release"} or not each.is_saved for each in claims
         )

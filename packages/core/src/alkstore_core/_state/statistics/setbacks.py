@@ -35,10 +35,18 @@ RECOVERED: Final = 5
 """How many successes in a row show that a run of failures has ended."""
 LATE_S: Final = 60
 """A job is taken to have stopped snoozing if it has not done so again this long after its time."""
+OWN_MINUTES: Final = 15
+"""How many minutes of its own history a worker reports."""
+SUPERVISOR: Final = "supervisor"
 LOST_CLAIM: Final = "lost-claim"
 """Stands in for the key of an error's record, which an attempt without a claim cannot store."""
+NO_ERROR: Final = "no-error"
+"""Likewise, for a dead job whose last attempt has left no error."""
 
-_WITHOUT_RECORD: Final = {LOST_CLAIM: "the job's claim expired before its outcome was saved"}
+_WITHOUT_RECORD: Final = {
+    LOST_CLAIM: "the job's claim expired before its outcome was saved",
+    NO_ERROR: "max attempts exceeded without an error, as when a job crashes its worker",
+}
 _USUAL_LENGTH: Final = 65_536
 _LINE: Final = 200
 _LAST_ESCAPE: Final = re.compile(r"\\+\w{0,5}$")
@@ -67,11 +75,17 @@ class Failures:
     # Release 0.8 reports none of the following.
     is_deliberate: bool = False
     """Whether the function mostly raises `Fail`."""
+    began: int | None = None
+    """The time of the first failure after the last long run of successes."""
+    successes_between: int = 0
+    """The successes between `began` and `at`."""
     jobs: int = 0
     """How many different jobs the latest failures had."""
     process: str = ""
-    """The `WorkerInfo.id` of the worker."""
+    """The `WorkerInfo.id` of the worker, or `SUPERVISOR`."""
     host: str = ""
+    supervisor: int | None = None
+    """The process id of the supervisor that would replace the process."""
     minutes: Sequence[Sequence[int]] = ()
     """What the process has last added to the history: each minute, followed by its `Totals`."""
 

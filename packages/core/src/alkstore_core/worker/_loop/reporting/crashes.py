@@ -13,6 +13,7 @@ from alkstore_core._job_records.history import CRASHED
 from alkstore_core._state.statistics.failures import error_key
 from alkstore_core._state.statistics.history import Totals, contribution
 from alkstore_core._state.statistics.minutes import MINUTE
+from alkstore_core._state.statistics.setbacks import SUPERVISOR
 from alkstore_core._store.records import OptionalRecords, new_id
 from alkstore_core.support.stored_names import WORKER_PREFIX
 from alkstore_core.worker._loop.reporting.recent import RecentCounts
@@ -48,5 +49,5 @@ async def report_crash(store: Store, pid: int, jobs: Iterable[Job]) -> None:
     if queues:
         now = await store.now()
         write = contribution(now - now % MINUTE, new_id(), queues)
-        report = setbacks.record(store.mark(), now, "", RecentCounts())
+        report = setbacks.record(store.mark(), now, SUPERVISOR, RecentCounts())
         await (await records.writer()).put_records((write, report))

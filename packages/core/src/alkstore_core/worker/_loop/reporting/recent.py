@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections import deque
-from typing import Final
 
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.minutes import MINUTE, is_shared
-from alkstore_core._state.statistics.setbacks import KEEP_S
-
-MINUTES: Final = 15
+from alkstore_core._state.statistics.setbacks import KEEP_S, OWN_MINUTES
 
 
 class RecentCounts:
@@ -20,7 +17,7 @@ class RecentCounts:
 
     def add(self, name: str, minute: int, totals: Totals) -> None:
         """Add counts to the current minute."""
-        series = self._series.setdefault(name, deque(maxlen=MINUTES))
+        series = self._series.setdefault(name, deque(maxlen=OWN_MINUTES))
         if not series or series[-1][0] != minute:
             series.append((minute, Totals()))
         series[-1][1].add(totals)
@@ -35,9 +32,11 @@ class RecentCounts:
         return [(at, each.succeeded, each.failed, each.dead, each.started) for at, each in series]
 
     def summary(self, now: int) -> dict[str, int]:
-        """Return the successes and failures of all queues in the last `MINUTES`."""
+        """Return the successes and failures of all queues in the last `OWN_MINUTES`."""
         queues = (series for name, series in self._series.items() if not is_shared(name))
-        recent = [each for series in queues for at, each in series if now - at < MINUTES * MINUTE]
+        recent = [
+            each for series in queues for at, each in series if now - at < OWN_MINUTES * MINUTE
+        ]
         return {
             "succeeded": sum(each.succeeded for each in recent),
             "failed": sum(each.failed for each in recent),

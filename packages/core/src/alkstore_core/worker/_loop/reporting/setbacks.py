@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import platform
 from collections import Counter, defaultdict, deque
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, ClassVar, Final
 
 from attrs import Factory, define, evolve
 
@@ -35,6 +35,8 @@ if TYPE_CHECKING:
 
 SAMPLE: Final = 50
 """How many of a queue's latest setbacks are kept."""
+LONG_RUN: Final = 50
+"""After so many successes in a row, a failure is unrelated to the earlier ones."""
 MOST: Final = 1000
 """The most failing queues, and the most snoozing jobs, that are followed."""
 REPEATED: Final = 5
@@ -45,9 +47,11 @@ LISTED: Final = 5
 
 @define
 class _Failing:
+    began: float
     since: float
     at: float
     is_final: bool = True
+    successes_between: int = 0
     successes: int = 0
     """The successes after the last failure, less those in `Totals` that are not collected yet."""
     latest: deque[tuple[float, Setback]] = Factory(lambda: deque(maxlen=SAMPLE))
@@ -70,6 +74,9 @@ class _Snoozing:
 class Setbacks:
     """The recent failures and snoozes of one worker. Times are values of `Store.mark`."""
 
+    supervisor: ClassVar[int | None] = None
+    """The process id of this process's supervisor, if it has one."""
+
     def __init__(self, totals: Mapping[str, Totals]) -> None:
         self._id = new_id()
         self._totals = totals
@@ -86,11 +93,15 @@ class Setbacks:
         if failing is None or mark - failing.at > KEEP_S:
             if failing is None and len(self._failing) >= MOST:
                 return
-            failing = self._failing[name] = _Failing(mark, mark)
-        elif failing.successes + uncollected > 0:
+            failing = self._failing[name] = _Failing(mark, mark, mark)
+        elif (successes := failing.successes + uncollected) > 0:
             failing.since = mark
+            failing.successes_between += successes
+            if successes >= LONG_RUN:
+                failing.began, failing.successes_between = mark, 0
         failing.at, failing.is_final, failing.successes = mark, is_final, -uncollected
-        failing.jobs.append(job.id)
+        if not failing.jobs or failing.jobs[-1] != job.id:  # A `map` can have many failed steps.
+            failing.jobs.append(job.id)
         # In a storm of failures, not all errors are stored. Keep those that are.
         if setback.record or not failing.latest:
             failing.latest.append((mark, setback._replace(text=error_pattern(setback.text))))
@@ -188,6 +199,9 @@ def _report(name: str, failing: _Failing, offset: float) -> Failures:
         is_final=failing.is_final,
         is_expected=is_caught or is_requested,
         is_deliberate=2 * sum(each.is_deliberate for each in failed) > len(failed),
+        began=round(failing.began + offset),
+        successes_between=failing.successes_between,
+        supervisor=Setbacks.supervisor,
         jobs=len(set(failing.jobs)),
         pattern=keys.digest(pattern),
         pattern_count=count,
