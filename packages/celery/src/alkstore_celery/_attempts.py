@@ -157,9 +157,10 @@ class Attempt:
             self._end("cancelled", request.id, self._revoked)
         else:
             task_id = request.id if request.acknowledged else None
-            # Celery accepts one class for `throws`, and a list until the task fails.
-            throws = request.task.throws or ()
-            is_expected = isinstance(error, tuple(throws) if isinstance(throws, list) else throws)
+            try:
+                is_expected = isinstance(error, request.task.throws)
+            except TypeError:  # Celery does not check `throws` when the task is declared.
+                is_expected = False
             self._end("failed", task_id, error, trace, is_fault=not is_expected)
 
     def _ref(self, task_id: str | None) -> str | None:

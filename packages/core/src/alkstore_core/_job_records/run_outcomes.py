@@ -74,8 +74,9 @@ async def follow_runs(
         unread += [run for run in batch if _update(run, stored)]
     dying = [runs for runs in found.values() if any(run.death for run in runs)]
     unended = [run for runs in dying for run in runs if run.state == "open" and not run.death]
-    for start in range(0, len(unended), _BATCH):
-        await _pass_if_gone(session, unended[start : start + _BATCH])
+    if unended and await _may_read_jobs(session):
+        for start in range(0, len(unended), _BATCH):
+            await _pass_if_gone(session, unended[start : start + _BATCH])
     return found
 
 
@@ -119,6 +120,12 @@ def _update(run: FollowedRun, stored: Mapping[str, StoredRecord]) -> bool:
     elif end.get("state") == "cancelled":
         run.state = "cancelled"
     return "job" in end
+
+
+async def _may_read_jobs(session: Session) -> bool:
+    """Like `Runtime.role_may`, in the scheduler's transaction, which a denial would abort."""
+    may = getattr(session, "has_privilege", None)
+    return may is None or (await may("SELECT", "jobs") and await may("SELECT", "dead_jobs"))
 
 
 async def _pass_if_gone(session: Session, runs: Sequence[FollowedRun]) -> None:

@@ -134,8 +134,10 @@ async def _read_facts(scope: Scope, reports: Reports, live: Collection[str]) -> 
 async def _read_restarts(scope: Scope) -> dict[str, FailingPeriod]:
     """Look at each queue's claim that expires first, as that of a dead worker soon does."""
     claimed = [n for n, q in scope.queues.items() if q.stats.processing or q.stats.lapsed]
+    if not (claimed and await scope.records.runtime.role_may("SELECT", "jobs")):
+        return {}
     found = {}
-    for job in await Records(scope.store).reader().locate_claimed(claimed) if claimed else ():
+    for job in await Records(scope.store).reader().locate_claimed(claimed):
         lost, at = job.attempts - 1, job.claimed_at or 0
         since = at - lost * job.visibility_timeout_s
         # A retry would have moved `run_at`, and each claim must have had the time to expire.

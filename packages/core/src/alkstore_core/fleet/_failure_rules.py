@@ -147,7 +147,8 @@ def _is_outage(facts: Facts, report: Failures) -> bool:
     if earlier.failed >= successes:  # It polls.
         oldest = min(at for at, each in history.items() if each.failed or each.succeeded)
         is_cut_off = facts.now - oldest > 24 * HOUR and not history[oldest].succeeded
-        return not is_cut_off and lasted > 2 * _longest_wait(history)
+        is_daily = facts.now - last_success > 12 * HOUR
+        return not (is_cut_off and is_daily) and lasted > 2 * _longest_wait(history)
     # In a first batch of polls, a few may succeed at once.
     before = successes - sum(each.successes_between for each in facts.reports)
     return max(earlier.succeeded, before) >= RECOVERED
@@ -170,8 +171,11 @@ def _find_dying(facts: Facts) -> Dying | None:
     reported = [(b, a, n, each.example) for each in facts.deaths for a, b, n in each.times]
     # These are judged apart, because some of them may have been reported too.
     exhausted = [(at, at, 1, NO_ERROR) for at in facts.exhausted]
+    # An application's own claim loop counts no successes, so a high share would mean nothing.
+    is_counted = any(each.started or each.failed for each in facts.history.values())
+    rates = DEATH_RATES if is_counted else DEATH_RATES[:1]
     for rows in filter(None, (reported, exhausted)):
-        for gap, share in DEATH_RATES:
+        for gap, share in rates:
             if dying := _steady_deaths(facts, sorted(rows, reverse=True), gap, share):
                 return dying
     return None

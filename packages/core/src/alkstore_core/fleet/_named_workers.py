@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import TYPE_CHECKING
 
+from alkstore_core.errors import DatabaseError
 from alkstore_core.fleet._attention import MAX_AGE_S, MAX_LAG
 from alkstore_core.fleet._failure_checks import check_setbacks
 from alkstore_core.fleet._scope import Scope
@@ -23,7 +25,10 @@ async def findings_by_worker(
     """Return the findings that name a process as their cause, by `WorkerInfo.id`."""
     named: dict[str, list[FleetFinding]] = {}
     # The overview counts every queue, which is not worth it while no worker has failed.
-    if any(worker.last_failed_at is not None for worker in workers):
+    if all(worker.last_failed_at is None for worker in workers):
+        return named
+    # A role may list the workers without being able to count jobs. `doctor` reports such errors.
+    with contextlib.suppress(DatabaseError):
         scope = await Scope.read(store, await overview(store), MAX_AGE_S, MAX_LAG)
         for each in await check_setbacks(scope):
             for worker_id in each.workers:

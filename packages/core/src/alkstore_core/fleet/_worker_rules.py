@@ -28,8 +28,7 @@ TIMES_WORSE: Final = 3
 """How many times the other workers' share of failures a bad worker has at least."""
 CHANCE: Final = 1e-6
 """How unlikely its failures must be as bad luck. Every scrape tests every worker and task."""
-JOBS_PER_PROCESS: Final = 3
-"""Processes that run fewer jobs each can fail them all by chance."""
+NEARLY_ALL: Final = 0.95
 LATELY: Final = 3
 """The others must still have completed jobs during so many of a bad worker's last minutes."""
 
@@ -81,7 +80,7 @@ def _join_replaced(reports: Iterable[Failures], facts: Facts) -> Iterator[Failur
     """Treat a supervisor's successive processes as one worker, if they fail nearly everything.
 
     With `--max-jobs`, each may run too few jobs to stand out. A process without failures has no
-    report, so joining the others in any case would exaggerate their share.
+    report, and shows only as a gap in the serial numbers.
     """
     groups = defaultdict(list)
     for each in reports:
@@ -94,8 +93,10 @@ def _join_replaced(reports: Iterable[Failures], facts: Facts) -> Iterator[Failur
             minutes[at].add(Totals(*counts))
         total, jobs = total_of(minutes.values()), sum(each.jobs for each in group)
         is_replaced = len(group) > max(len(live), 1)
-        is_total = total.failed >= 9 * total.succeeded and jobs >= JOBS_PER_PROCESS * len(group)
-        if not (is_replaced and is_total):
+        serials = [each.serial for each in group]
+        is_unbroken = len(group) >= NEARLY_ALL * (max(serials) - min(serials) + 1)
+        is_total = total.failed >= NEARLY_ALL * (total.failed + total.succeeded)
+        if not (is_replaced and is_unbroken and is_total):
             yield from group
             continue
         yield evolve(

@@ -87,6 +87,12 @@ FAILING = {
         MANY,
         ("expected", False),
     ),
+    "a day of polls, then none ends": (
+        (BAD * 9 + GOOD) * 147 + BAD * 30,
+        POLLS,
+        MANY,
+        ("outage", True),
+    ),
     "polls that keep ending": ([(5, 99)] * 20, POLLS, MANY, ("expected", False)),
     "polls that end elsewhere": ([(5, 99)] * 20, POLLS | {"since": 0}, MANY, ("expected", False)),
     "polls that take as long as before": (BATCH + BAD * 19, POLLS, MANY, ("expected", False)),
@@ -123,6 +129,7 @@ DYING = {
     "too few": (ONE * 4, {"max_age": 1}, None),
     "far apart": ((GOOD * 5 + ONE) * 9, {}, None),
     "far apart, but half of the jobs": (([(1, 1, 1)] + IDLE * 9) * 5, {}, 5),
+    "far apart, of an unknown share": (([(1, 1, 1)] + IDLE * 9) * 5, {"history": {}}, None),
     "a burst and one more": ([(99, 20, 20)] * 2 + GOOD * 3 + ONE, {}, None),
     "just ended": (ONE * 9 + GOOD * 4, {}, 9),
     "ended": ([(9, 9, 9)] * 9 + GOOD * 5, {}, None),
@@ -146,7 +153,7 @@ def bad_workers(workers, stopped=(), max_age=300, **changes):
     parts = [history(each) for each in workers.values()]
     total = {at: total_of(p[at] for p in parts if at in p) for at in set().union(*parts)}
     reports = [
-        report(minutes, process=name, host=name[0], **changes)
+        report(minutes, process=name, host=name[0], serial=int(name[1:] or 0), **changes)
         for name, minutes in workers.items()
         if any(row[1] for row in minutes)
     ]
@@ -207,18 +214,18 @@ def test_bad_workers(workers, changes, expected):
 
 
 @pytest.mark.parametrize(
-    ("counts", "changes", "idle", "is_named"),
+    ("counts", "changes", "idle", "step", "is_named"),
     [
-        ((0, 4), {}, 0, True),
-        ((0, 4), {}, 1, False),
-        ((0, 4), {"supervisor": None}, 0, False),
-        ((0, 2), {"jobs": 2}, 0, False),
-        ((4, 4), {}, 0, False),
+        ((0, 4), {}, 0, 1, True),
+        ((0, 4), {}, 1, 1, False),
+        ((0, 4), {"supervisor": None}, 0, 1, False),
+        ((0, 4), {}, 0, 2, False),
+        ((4, 4), {}, 0, 1, False),
     ],
 )
-def test_processes_that_are_soon_replaced(counts, changes, idle, is_named):
-    """They are named together if they have one supervisor, and each fails several jobs in a row."""
-    short = {f"a{n}": [counts] + IDLE * (n + idle) for n in range(7)}
+def test_processes_that_are_soon_replaced(counts, changes, idle, step, is_named):
+    """They are named together if they have one supervisor, and none in between has succeeded."""
+    short = {f"a{n * step}": [counts] + IDLE * (n + idle) for n in range(7)}
     found = bad_workers(short | OTHER, stopped=short, **{"supervisor": 7, "jobs": 4} | changes)
     assert [*found.values()] == [True] * is_named
 

@@ -8,10 +8,14 @@ import pytest
 
 from alkstore_core import App, EnqueueOpts, Fail
 from alkstore_core._app.activity import _has_events
+from alkstore_core._job_records.schedule_runs import death_record
 from alkstore_core._job_records.stop_requests import request_keys
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._failure_checks import check_setbacks
+from alkstore_core.fleet._named_workers import findings_by_worker
+from alkstore_core.fleet._scope import Scope
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.sql.tables import dead_jobs, jobs
 from alkstore_mem.testing import drain
@@ -114,3 +118,28 @@ async def test_a_burst_finds_events_without_records(postgres_store, restrict):
     await postgres_store.stream("s").publish(1)
     store = await restrict("REVOKE ALL ON alkstore.__alkstore_records FROM {role}")
     assert await _has_events(SimpleNamespace(store=store, stream="s", name="c"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("table", [jobs, dead_jobs], ids=["jobs", "dead_jobs"])
+async def test_a_failing_schedule_runs_without_access_to_payloads(postgres_store, restrict, table):
+    """One run has died and another is unfinished. The checks for findings work too."""
+    await postgres_store.schedule("s", "@every 1h", "q", None)
+    for _ in range(2):
+        await Fleet(postgres_store).run_schedule("s")
+    claimed = await postgres_store.queue("q").claim_one("w")
+    await (await Records(postgres_store).writer()).put_records([death_record(claimed.job, "boom")])
+    columns = ", ".join(f'"{each.name}"' for each in table.c if each.name != "payload")
+    store = await restrict(
+        f"REVOKE SELECT ON alkstore.{table.name} FROM {{role}};"
+        f"GRANT SELECT ({columns}) ON alkstore.{table.name} TO {{role}}"
+    )
+    assert await Fleet(store).run_schedule("s")
+    assert await check_setbacks(await Scope.read(store, await overview(store), 300, 1)) == []
+
+
+@pytest.mark.slow
+async def test_workers_are_listed_without_the_counts_of_jobs(restrict):
+    """None of them is marked then."""
+    store = await restrict("REVOKE ALL ON alkstore.__alkstore_dead_jobs FROM {role}")
+    assert await findings_by_worker(store, [SimpleNamespace(last_failed_at=1)]) == {}

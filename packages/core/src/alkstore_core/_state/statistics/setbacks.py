@@ -45,7 +45,7 @@ NO_ERROR: Final = "no-error"
 
 _WITHOUT_RECORD: Final = {
     LOST_CLAIM: "the job's claim expired before its outcome was saved",
-    NO_ERROR: "max attempts exceeded without an error, as when a job crashes its worker",
+    NO_ERROR: "max attempts exceeded with no error: a job crashes its worker or retries silently",
 }
 _USUAL_LENGTH: Final = 65_536
 _LINE: Final = 200
@@ -86,6 +86,8 @@ class Failures:
     host: str = ""
     supervisor: int | None = None
     """The process id of the supervisor that would replace the process."""
+    serial: int = 0
+    """How many processes that supervisor had started before."""
     minutes: Sequence[Sequence[int]] = ()
     """What the process has last added to the history: each minute, followed by its `Totals`."""
 

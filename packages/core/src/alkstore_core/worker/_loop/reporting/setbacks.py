@@ -76,6 +76,7 @@ class Setbacks:
 
     supervisor: ClassVar[int | None] = None
     """The process id of this process's supervisor, if it has one."""
+    serial: ClassVar[int] = 0
 
     def __init__(self, totals: Mapping[str, Totals]) -> None:
         self._id = new_id()
@@ -202,6 +203,7 @@ def _report(name: str, failing: _Failing, offset: float) -> Failures:
         began=round(failing.began + offset),
         successes_between=failing.successes_between,
         supervisor=Setbacks.supervisor,
+        serial=Setbacks.serial,
         jobs=len(set(failing.jobs)),
         pattern=keys.digest(pattern),
         pattern_count=count,
