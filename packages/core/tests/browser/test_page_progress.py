@@ -7,13 +7,14 @@ from browsing import bury, press, text
 from alkstore_core.web._views import progress
 
 # WebDriver cannot read a page that is waiting for the next one, so the page records what it shows.
+# It keeps the first reading, which releases the action. Later readings depend on timing.
 WATCH = """
 const box = document.querySelector(".working");
 new MutationObserver(() => {
   if (!box.innerText.includes(" of ")) return;
   const fits = document.documentElement.scrollWidth <= innerWidth;
   const share = box.firstChild.position;
-  sessionStorage.shown = [box.innerText.trim(), share, box.checkVisibility(), fits];
+  sessionStorage.shown ??= [box.innerText.trim(), share, box.checkVisibility(), fits];
   fetch("seen");
 }).observe(box, { subtree: true, childList: true });
 """
