@@ -14,7 +14,7 @@ def test_failing_and_hung_tasks_are_reported_until_they_recover(shop, command, m
     """`Fleet` and `doctor` name a failing task with its error, and the job of a hung
     one. Neither is reported once the first succeeds again and the second has ended.
     """
-    monkeypatch.setattr("alkstore_core.fleet._running_checks.PROGRESS_LAG_S", 0)
+    monkeypatch.setattr("alkstore_core.fleet._checks.running.PROGRESS_LAG_S", 0)
     fleet = SyncFleet(shop.store)
 
     def findings():

@@ -111,7 +111,7 @@ def test_a_button_that_has_moved_ignores_clicks_briefly(visit, found):
 def test_each_kind_of_pause_is_resumed_from_the_overview(visit, served, monkeypatch):
     """The buttons of real findings resume a named queue, an outbox, a consumer and a schedule."""
     store, fleet = served.store, Fleet(served.store)
-    monkeypatch.setattr("alkstore_core.fleet._scope.Scope.is_old", lambda *_: True)
+    monkeypatch.setattr("alkstore_core.fleet._checks.scope.Scope.is_old", lambda *_: True)
 
     async def pause_everything():
         task = App(store).task(lambda: None, name="send", queue="mail")
@@ -133,7 +133,7 @@ def test_each_kind_of_pause_is_resumed_from_the_overview(visit, served, monkeypa
 
 def test_a_periodic_task_whose_runs_die_can_be_run_now(visit, served, monkeypatch):
     """Its schedule's warning shares a group with its dead jobs, and the button enqueues a run."""
-    monkeypatch.setattr("alkstore_core.fleet._scope.Scope.is_old", lambda *_: True)
+    monkeypatch.setattr("alkstore_core.fleet._checks.scope.Scope.is_old", lambda *_: True)
     app, stop, fleet = App(served.store), StopToken(), Fleet(served.store)
 
     @app.task(name="report", every=1, max_attempts=1)

@@ -74,8 +74,8 @@ def test_the_overview_follows_three_incidents(visit, served, tmp_path, monkeypat
     """Without a reload, the overview names a retry storm, a stuck consumer and a hung job with
     their causes. It gives the all-clear again only when they have ended.
     """
-    monkeypatch.setattr("alkstore_core.fleet._attention.MAX_AGE_S", 2)
-    monkeypatch.setattr("alkstore_core.fleet._running_checks.PROGRESS_LAG_S", 0)
+    monkeypatch.setattr("alkstore_core.fleet._checks.attention.MAX_AGE_S", 2)
+    monkeypatch.setattr("alkstore_core.fleet._checks.running.PROGRESS_LAG_S", 0)
     browser = visit()
     heading_is(browser, "Nothing needs attention")
     served.do(send_work(served.store))

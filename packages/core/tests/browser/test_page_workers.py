@@ -76,5 +76,5 @@ def test_the_commands_show_the_same(workers, tmp_path, monkeypatch):
     assert fields == [(None, []), (0, []), (129, ["worker.failing"])]
     assert "queues:" not in run("doctor")
     workers.pop()
-    monkeypatch.delattr("alkstore_core.fleet._named_workers.overview")
+    monkeypatch.delattr("alkstore_core.fleet._checks.attention.overview")
     assert "Last errors" not in run("workers")

@@ -16,7 +16,7 @@ from alkstore_core.cli._params import I64, JOB_IDS
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
-from alkstore_core.fleet._reading import is_selected
+from alkstore_core.fleet._details.reading import is_selected
 from alkstore_core.headers import is_ref
 from alkstore_core.support.shards import split_id
 

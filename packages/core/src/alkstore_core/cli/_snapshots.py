@@ -11,8 +11,8 @@ from attrs import field, frozen
 from alkstore_core._state.flows.holds import list_held
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
-from alkstore_core.fleet._attention import needs_attention
-from alkstore_core.fleet._scope import parts_of
+from alkstore_core.fleet._checks.attention import needs_attention
+from alkstore_core.fleet._checks.scope import parts_of
 from alkstore_core.overview import Overview, overview
 
 if TYPE_CHECKING:

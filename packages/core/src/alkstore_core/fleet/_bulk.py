@@ -19,17 +19,16 @@ from alkstore_core._state.run_now import run_now
 from alkstore_core._state.status import TASK_STATES, read_status
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.fleet._cancelling import cancel_job
-from alkstore_core.fleet._cancelling_batches import BatchResult, cancel_waiting
-from alkstore_core.fleet._dead_messages import count_messages
-from alkstore_core.fleet._deleting import delete_dead, delete_finished
+from alkstore_core.fleet._actions.cancelling import BatchResult, cancel_job, cancel_waiting
+from alkstore_core.fleet._actions.dead_messages import count_messages
+from alkstore_core.fleet._actions.deleting import delete_dead, delete_finished
+from alkstore_core.fleet._actions.rerun import Reruns
+from alkstore_core.fleet._actions.targets import BATCH, Bound, Target, candidates, descendants
+from alkstore_core.fleet._actions.targets import Action as Action  # noqa: PLC0414 - used through this module
 from alkstore_core.fleet._matching import waiting_among
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.fleet._reasons import explain
-from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import Search
-from alkstore_core.fleet._targets import BATCH, Bound, Target, candidates, descendants
-from alkstore_core.fleet._targets import Action as Action  # noqa: PLC0414 - used through this module
 from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.quoting import quoted

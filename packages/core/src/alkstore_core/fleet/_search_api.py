@@ -16,12 +16,12 @@ from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess, stored_ref
+from alkstore_core.fleet._actions.dead_messages import messages_note
+from alkstore_core.fleet._actions.rerun import Reruns
 from alkstore_core.fleet._bulk import LIVE, Action, BulkResult, Plan
-from alkstore_core.fleet._dead_messages import messages_note
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.fleet._reasons import explain
-from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import TIMEOUT_S, Cursor, Found, Search, SearchTimeout
 from alkstore_core.fleet._summaries import showable
 from alkstore_core.headers import is_ref

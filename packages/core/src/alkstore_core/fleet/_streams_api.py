@@ -11,8 +11,8 @@ from attrs import frozen
 from alkstore_core._state.consumer_details import read_details, read_locks
 from alkstore_core._store.trims import last_offset
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.fleet import _consumer_actions as actions
 from alkstore_core.fleet._access import FleetAccess
+from alkstore_core.fleet._actions import consumers as actions
 from alkstore_core.integers import I64_MAX, check_i64
 from alkstore_core.support.durations import check_duration_text, round_up, to_seconds
 from alkstore_core.support.failed_writes import commits_in_steps

@@ -15,8 +15,8 @@ from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import JobFilter, SearchTimeout
+from alkstore_core.fleet._details.shared_queues import MOST_BYTES, MOST_READ
 from alkstore_core.fleet._search import Cursor, Search
-from alkstore_core.fleet._shared_queues import MOST_BYTES, MOST_READ
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:

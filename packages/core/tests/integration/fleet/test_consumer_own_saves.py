@@ -7,7 +7,7 @@ from consumer_desk import wait_out
 from waiting import until
 
 from alkstore_core import DatabaseError, StreamEvent, TxHandle
-from alkstore_core.fleet._stream_plans import skip_question
+from alkstore_core.fleet._actions.stream_plans import skip_question
 from alkstore_core.worker import Fail, Retry
 from alkstore_core.worker._loop.streams.controls import Controls
 from alkstore_core.worker._loop.streams.dispatch import EventCalls

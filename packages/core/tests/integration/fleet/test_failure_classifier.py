@@ -7,8 +7,8 @@ from attrs import evolve
 
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.setbacks import Deaths, Failures
-from alkstore_core.fleet._failure_facts import Facts, total_of
-from alkstore_core.fleet._failure_rules import classify
+from alkstore_core.fleet._checks.failure_facts import Facts, total_of
+from alkstore_core.fleet._checks.failure_rules import classify
 
 END = 600_000
 NOW = END - 1

@@ -15,7 +15,7 @@ from alkstore_core._store.records import Records, record
 from alkstore_core._supervisor.parent import Slot, Supervisor
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._backlogs import trend_of
+from alkstore_core.fleet._checks.backlogs import trend_of
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)
 

@@ -26,7 +26,7 @@ from alkstore_core._state.statistics.history import Totals
 from alkstore_core._store.records import Records, record
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import FleetFinding, Subject
-from alkstore_core.fleet._failure_facts import find_period
+from alkstore_core.fleet._checks.failure_facts import find_period
 from alkstore_core.prometheus import WorkerMetrics
 from alkstore_core.prometheus._families import findings_family
 from alkstore_core.worker import TaskFailed, Worker

@@ -9,8 +9,8 @@ from click.testing import CliRunner
 from alkstore_core import App, EnqueueOpts, open_store
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._attention import needs_attention
-from alkstore_core.fleet._latest_deaths import SAMPLE, _near_end
+from alkstore_core.fleet._checks.attention import needs_attention
+from alkstore_core.fleet._checks.latest_deaths import SAMPLE, _near_end
 from alkstore_core.overview import overview
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import Fail, current_job

@@ -16,7 +16,7 @@ from alkstore_core import ManualClock, otel
 from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.fleet._checks.attention import needs_attention
 from alkstore_core.overview import overview
 from alkstore_core.support.stored_names import FAILED_BRANCH_PREFIX
 from alkstore_core.web import status_app

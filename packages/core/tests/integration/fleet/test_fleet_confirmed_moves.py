@@ -7,13 +7,14 @@ from click.testing import CliRunner
 
 from alkstore_core import open_store
 from alkstore_core.cli._root import root
-from alkstore_core.fleet import _consumer_actions, _stream_plans
+from alkstore_core.fleet._actions import consumers as actions
+from alkstore_core.fleet._actions import stream_plans
 
 
 @pytest.mark.parametrize("when", ["question", "write"])
 async def test_a_consumer_that_has_advanced_is_not_moved(tmp_path, monkeypatch, when):
     """It advances while the command asks its question, or just before the command writes."""
-    plan_move, set_offset = _stream_plans.plan_move, _consumer_actions.set_offset
+    plan_move, set_offset = stream_plans.plan_move, actions.set_offset
 
     async def plan_and_advance(store, *args):
         plan = await plan_move(store, *args)
@@ -25,9 +26,9 @@ async def test_a_consumer_that_has_advanced_is_not_moved(tmp_path, monkeypatch, 
         await set_offset(records, *args)
 
     if when == "question":
-        monkeypatch.setattr(_stream_plans, "plan_move", plan_and_advance)
+        monkeypatch.setattr(stream_plans, "plan_move", plan_and_advance)
     else:
-        monkeypatch.setattr(_consumer_actions, "set_offset", advance_and_write)
+        monkeypatch.setattr(actions, "set_offset", advance_and_write)
     async with open_store(url := f"sqlite:///{tmp_path}/app.db") as store:
         stream = store.stream("orders")
         for number in range(2):

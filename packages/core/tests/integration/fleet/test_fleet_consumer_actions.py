@@ -11,7 +11,8 @@ from waiting import until
 from alkstore_core import DatabaseError, InvalidArgument, NotSupported
 from alkstore_core._state.consumers import ConsumerKeys
 from alkstore_core._store.records import Records
-from alkstore_core.fleet import ConsumerMove, StreamTrim, _consumer_actions
+from alkstore_core.fleet import ConsumerMove, StreamTrim
+from alkstore_core.fleet._actions import consumers as consumer_actions
 from alkstore_core.spi import Session
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import App, Fail, Retry
@@ -346,8 +347,8 @@ async def test_a_holder_that_ignores_the_pause_prevents_a_move(desk, fleet, stor
     await desk.reaches(state="running", worker="older")
     with pytest.raises(InvalidArgument, match=r"releases before 0\.8 ignore a pause"):
         await fleet.move_consumer(*NAMES, "start", timeout=0)
-    with pytest.raises(_consumer_actions.BusyError):
-        await _consumer_actions.set_offset(Records(store), KEYS, saved, 0)
+    with pytest.raises(consumer_actions.BusyError):
+        await consumer_actions.set_offset(Records(store), KEYS, saved, 0)
     assert saved == await desk.stream.get_offset("ledger")
 
 
@@ -364,8 +365,8 @@ async def test_a_move_does_not_trust_an_earlier_pause(desk, fleet, store, monkey
         assert "running" == (await desk.details()).state
         with pytest.raises(InvalidArgument, match="has not paused"):
             await fleet.move_consumer(*NAMES, "start", timeout=0)
-        with pytest.raises(_consumer_actions.BusyError):
-            await _consumer_actions.set_offset(Records(store), KEYS, 0, 0)
+        with pytest.raises(consumer_actions.BusyError):
+            await consumer_actions.set_offset(Records(store), KEYS, 0, 0)
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from waiting import until
 from alkstore_core import DatabaseError
 from alkstore_core._state import consumer_details
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._stream_checks import _check_consumer
+from alkstore_core.fleet._checks.streams import _check_consumer
 from alkstore_core.overview import overview
 from alkstore_core.sql.ops import stream_control
 from alkstore_core.sql.session import SqlSession

@@ -9,7 +9,7 @@ from waiting import until
 from alkstore_core import App, EnqueueOpts
 from alkstore_core._state import queue_counts
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.fleet._checks.attention import needs_attention
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.overview import overview
 from alkstore_core.sql.drivers.compile import Compiler

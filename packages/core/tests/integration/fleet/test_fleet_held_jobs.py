@@ -15,8 +15,8 @@ from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.copying import copy_store
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._bulk import Plan
+from alkstore_core.fleet._checks.attention import needs_attention
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.overview import overview
 from alkstore_core.prometheus import metrics_text

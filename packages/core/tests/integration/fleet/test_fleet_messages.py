@@ -14,7 +14,8 @@ from waiting import until
 from alkstore_core import ManualClock
 from alkstore_core._state.flows import inboxes
 from alkstore_core.cli._root import root
-from alkstore_core.fleet import Fleet, _messages
+from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._details import messages as message_details
 from alkstore_core.tasks._refs import waiters
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail, current_job
@@ -172,7 +173,7 @@ async def test_a_message_is_not_discarded_after_its_hold_has_ended(start, fleet)
 
 async def test_the_timeline_shows_the_start_of_each_topic(start, fleet, monkeypatch):
     """A dead job has too many messages to show. The timeline says where it has left some out."""
-    monkeypatch.setattr(_messages, "PER_TOPIC", 2)
+    monkeypatch.setattr(message_details, "PER_TOPIC", 2)
     ref, topic = await start(13, 1, 2, 3, 4), "🙂" * inboxes.MAX_TOPIC
     await ref.send(topic, "x" * 9000)
     assert sorted(await messages(fleet, ref.id), key=lambda each: each[0]) == [
@@ -181,7 +182,7 @@ async def test_the_timeline_shows_the_start_of_each_topic(start, fleet, monkeypa
         ("bids", "more not shown", None),
         (topic, "unread", '"' + "x" * 199 + "…"),
     ]
-    monkeypatch.setattr(_messages, "TOPICS", 1)
+    monkeypatch.setattr(message_details, "TOPICS", 1)
     assert (await messages(fleet, ref.id))[-1] == ("other topics", "more not shown", None)
 
 

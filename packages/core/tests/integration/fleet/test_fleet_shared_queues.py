@@ -6,7 +6,8 @@ from alkstore_core import EnqueueOpts
 from alkstore_core._state.celery_messages import Activity
 from alkstore_core._state.statistics import history, run_times
 from alkstore_core._store.records import Records, record
-from alkstore_core.fleet import Fleet, _shared_queues
+from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._details import shared_queues
 from alkstore_core.worker import ExternalWorker
 
 
@@ -81,10 +82,10 @@ async def test_celery_tasks_in_a_shared_queue_are_counted_up_to_a_limit(store, m
     assert (2, 1, 1, 1) == (pay.backlog, pay.stats.delayed, pay.stats.processing, pay.stats.dead)
 
     async def retries(after):
-        jobs, end = await _shared_queues.find_retries(await Activity.read(store), queue, 9, after)
+        jobs, end = await shared_queues.find_retries(await Activity.read(store), queue, 9, after)
         return [ids.index(job.id) for job in jobs], end
 
     assert ([0, 1, 4, 5], None) == await retries(0)
-    monkeypatch.setattr(_shared_queues, "MOST_READ", 3)
+    monkeypatch.setattr(shared_queues, "MOST_READ", 3)
     assert [([0, 1], ids[3]), ([4, 5], None)] == [await retries(0), await retries(ids[3])]
     assert [(1, True)] == [(task.backlog, task.is_partial) for task in await fleet.tasks()]

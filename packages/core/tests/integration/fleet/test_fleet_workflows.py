@@ -14,7 +14,8 @@ from prometheus_client import CollectorRegistry
 from task_rig import OnEveryEngine, reaches, running
 
 from alkstore_core import InvalidArgument, open_store, otel
-from alkstore_core.fleet import Fleet, _workflows
+from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._details import workflows as workflow_details
 from alkstore_core.prometheus import WorkerMetrics, metrics_text
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail, Retry, current_job
@@ -110,7 +111,7 @@ class TestWorkflowDetails(OnEveryEngine):
         await settle(app)
         flow = await fleet.workflow(ref.id, offset=1)
         assert [child.state for child in flow.children] == ["dead", "succeeded", "cancelled"]
-        monkeypatch.setattr(_workflows, "COUNTED", 2)
+        monkeypatch.setattr(workflow_details, "COUNTED", 2)
         flow = await fleet.workflow(ref.id)
         assert (flow.child_count, flow.child_states) == (4, {"succeeded": 2})
 

@@ -13,9 +13,9 @@ from alkstore_core._job_records.stop_requests import request_keys
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._failure_checks import check_setbacks
-from alkstore_core.fleet._named_workers import findings_by_worker
-from alkstore_core.fleet._scope import Scope
+from alkstore_core.fleet._checks.attention import findings_by_worker
+from alkstore_core.fleet._checks.failures import check_setbacks
+from alkstore_core.fleet._checks.scope import Scope
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.sql.tables import dead_jobs, jobs
 from alkstore_mem.testing import drain

@@ -152,7 +152,7 @@ async def test_dead_messages_are_grouped_by_task(store, page, monkeypatch):
         await queue.enqueue({"body": task, "properties": {"delivery_info": {}}})
         await (await queue.claim_one("w")).fail("rejected")
     with monkeypatch.context() as patch:
-        patch.setattr("alkstore_core.fleet._shared_queues.MOST_READ", 2)
+        patch.setattr("alkstore_core.fleet._details.shared_queues.MOST_READ", 2)
         assert "rejected celery 3 " in await page.get("/errors")
     assert "rejected pay in celery 2 " in await page.get("/errors")
     assert "2 jobs were redriven" in await page.post(page.urls("redrive-group")[0])

@@ -10,7 +10,8 @@ import pytest
 from alkstore_core import ManualClock
 from alkstore_core._state.flows import inboxes
 from alkstore_core._store.records import Records
-from alkstore_core.fleet import Fleet, _messages
+from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._details import messages as message_details
 from alkstore_core.web import status_app
 from alkstore_core.web._views import job_history
 from alkstore_core.worker import App, Fail, current_job
@@ -179,11 +180,11 @@ async def test_published_values_are_shown_while_they_last(app, store, clock, mon
     shown = words(await page(store, ref, actions=False))
     assert f'Published values Name Value <b> "{"x" * 199}… stage 2 Timeline' in shown
     assert "Send a message" not in shown
-    monkeypatch.setattr(_messages, "PUBLISHED", 1)
+    monkeypatch.setattr(message_details, "PUBLISHED", 1)
     await ref.cancel()
     assert "more than these 1." in await page(store, ref)
     await clock.advance(10 * 86_400)
-    assert await _messages.read_published(Records(store), ref.id, None) == ({}, False)
+    assert await message_details.read_published(Records(store), ref.id, None) == ({}, False)
 
 
 async def test_a_double_click_sends_one_message(app, store):

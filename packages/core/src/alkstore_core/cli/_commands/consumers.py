@@ -18,8 +18,8 @@ from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import suggested
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet import _stream_plans as plans
-from alkstore_core.fleet._stream_checks import operands
+from alkstore_core.fleet._actions import stream_plans as plans
+from alkstore_core.fleet._checks.streams import operands
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Sequence

@@ -18,7 +18,7 @@ from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._render.findings import FindingLines
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._target import mention_shards, target, url_of
-from alkstore_core.fleet._attention import MAX_AGE_S, MAX_LAG
+from alkstore_core.fleet._checks.attention import MAX_AGE_S, MAX_LAG
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

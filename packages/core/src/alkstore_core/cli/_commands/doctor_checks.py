@@ -18,10 +18,10 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.cli._render.findings import message_of
 from alkstore_core.cli._render.numbers import age
-from alkstore_core.fleet._attention import list_findings
+from alkstore_core.fleet._checks.attention import list_findings
+from alkstore_core.fleet._checks.schedules import LATE_S, check_scheduled_tasks
+from alkstore_core.fleet._checks.scope import parts_of
 from alkstore_core.fleet._findings import FleetFinding, worst_first
-from alkstore_core.fleet._schedule_checks import LATE_S, check_scheduled_tasks
-from alkstore_core.fleet._scope import parts_of
 from alkstore_core.overview import overview
 from alkstore_core.support.capabilities import has_advisories
 from alkstore_core.support.stored_names import SCHEDULE_PREFIX

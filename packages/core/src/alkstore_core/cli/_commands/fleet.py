@@ -22,7 +22,7 @@ from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._cancelling import cancel_job
+from alkstore_core.fleet._actions.cancelling import cancel_job
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._short_names import is_in_use
 

@@ -46,7 +46,7 @@ from alkstore_core.cli._render.workflows import workflow_fields, workflow_json, 
 from alkstore_core.cli._snapshots import live
 from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._branches import abridged
+from alkstore_core.fleet._details.branches import abridged
 from alkstore_core.fleet._logs import current_line
 from alkstore_core.fleet._reasons import due_time, explain, shown_state
 

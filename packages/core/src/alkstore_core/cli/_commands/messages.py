@@ -21,7 +21,7 @@ from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._sending import MessageRefusedError, awaited_topics, send_message
+from alkstore_core.fleet._actions.sending import MessageRefusedError, awaited_topics, send_message
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.tasks._refs.published import Lookup
 

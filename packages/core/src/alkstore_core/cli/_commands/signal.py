@@ -17,7 +17,7 @@ from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._branches import signal_of
+from alkstore_core.fleet._details.branches import signal_of
 
 if TYPE_CHECKING:
     from alkstore_core.fleet import WorkflowDetails

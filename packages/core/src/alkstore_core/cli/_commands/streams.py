@@ -29,7 +29,7 @@ from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._shutdown import run_until_stopped
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._stream_plans import carry_out_trim, future_warning, trim_question
+from alkstore_core.fleet._actions.stream_plans import carry_out_trim, future_warning, trim_question
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

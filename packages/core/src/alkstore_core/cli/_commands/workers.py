@@ -21,7 +21,7 @@ from alkstore_core.cli._render.numbers import age, count, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._named_workers import findings_by_worker
+from alkstore_core.fleet._checks.attention import findings_by_worker
 from alkstore_core.support.names import outbox_behind
 
 if TYPE_CHECKING:

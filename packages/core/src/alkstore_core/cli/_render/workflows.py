@@ -10,8 +10,8 @@ from alkstore_core._display.states import count_by_label, state_label
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
-from alkstore_core.fleet._branches import ROWS, abridged
-from alkstore_core.fleet._workflows import shown_value
+from alkstore_core.fleet._details.branches import ROWS, abridged
+from alkstore_core.fleet._details.workflows import shown_value
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -13,10 +13,10 @@ from alkstore_core._job_records.ids import digest
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
 from alkstore_core.fleet import Fleet, SearchTimeout
+from alkstore_core.fleet._actions.targets import Action, Bound
 from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.fleet._search import resolved
-from alkstore_core.fleet._targets import Action, Bound
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._job_filters import asked_fields, job_filter

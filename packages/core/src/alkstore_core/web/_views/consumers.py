@@ -10,7 +10,7 @@ from starlette.exceptions import HTTPException
 from alkstore_core._state.frameworks import shown_payload
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet import _stream_plans as plans
+from alkstore_core.fleet._actions import stream_plans as plans
 from alkstore_core.support.times import datetime_of, parse_past_time
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading

@@ -9,7 +9,7 @@ from starlette.exceptions import HTTPException
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._cancelling import cancel_job
+from alkstore_core.fleet._actions.cancelling import cancel_job
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url

@@ -12,7 +12,7 @@ from alkstore_core._store.records import Records, record
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
-from alkstore_core.fleet._sending import MessageRefusedError, awaited_topics, send_message
+from alkstore_core.fleet._actions.sending import MessageRefusedError, awaited_topics, send_message
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.stored_names import USED_FORM_PREFIX
 from alkstore_core.web import _params as reading

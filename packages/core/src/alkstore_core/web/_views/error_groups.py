@@ -11,9 +11,9 @@ from alkstore_core._state.celery_messages import redrive_job
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.fleet import Fleet, JobFilter
+from alkstore_core.fleet._actions.targets import BATCH, Action, Bound
 from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._picks import Pick
-from alkstore_core.fleet._targets import BATCH, Action, Bound
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import members
 from alkstore_core.web._filters import url

@@ -12,8 +12,8 @@ from alkstore_core._state.celery_messages import Activity, uncounted_failures
 from alkstore_core._state.queue_counts import read_counts
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
+from alkstore_core.fleet._details.shared_queues import MOST_READ, find_retries, shared_queues
 from alkstore_core.fleet._reasons import WaitReason, explain
-from alkstore_core.fleet._shared_queues import MOST_READ, find_retries, shared_queues
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import MAX_JOBS, error_groups, retry_groups, retry_members
 from alkstore_core.web._retries import failed_jobs, retried_steps

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Any
 from attrs import field, frozen
 
 from alkstore_core._state.flows import layout
-from alkstore_core.fleet._branches import signal_of
-from alkstore_core.fleet._messages import message_events, read_published
-from alkstore_core.fleet._outline import Row, abridge, read_outline, times_in
-from alkstore_core.fleet._timeline import CHILDREN, in_order
-from alkstore_core.fleet._workflows import describe, read_run
+from alkstore_core.fleet._details.branches import signal_of
+from alkstore_core.fleet._details.messages import message_events, read_published
+from alkstore_core.fleet._details.outline import Row, abridge, read_outline, times_in
+from alkstore_core.fleet._details.timeline import CHILDREN, in_order
+from alkstore_core.fleet._details.workflows import describe, read_run
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records

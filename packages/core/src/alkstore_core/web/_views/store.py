@@ -15,10 +15,9 @@ from alkstore_core._state.serving import SILENT_S
 from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.fleet._checks.attention import findings_by_worker, needs_attention
+from alkstore_core.fleet._checks.scope import parts_of
 from alkstore_core.fleet._fleet import OptionalFleet
-from alkstore_core.fleet._named_workers import findings_by_worker
-from alkstore_core.fleet._scope import parts_of
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.tasks._schedules.control import deleted_tasks
 from alkstore_core.web import _filters as shown

@@ -3,7 +3,7 @@
 # ruff: noqa: T201 - this is a command.
 import sys
 
-from alkstore_core.fleet import _consumer_actions as actions
+from alkstore_core.fleet._actions import consumers as actions
 from alkstore_core.fleet._streams_api import FleetStreams
 from alkstore_core.worker._loop.streams.controls import Controls
 from alkstore_core.worker._loop.streams.dispatch import EventCalls

@@ -20,8 +20,8 @@ from alkstore_core._state.status import cancel
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.errors import DatabaseError
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._attention import needs_attention
-from alkstore_core.fleet._cancelling import cancel_job
+from alkstore_core.fleet._actions.cancelling import cancel_job
+from alkstore_core.fleet._checks.attention import needs_attention
 from alkstore_core.overview import overview
 from alkstore_core.worker._loop.state import Run
 from alkstore_core.worker._tasks import strays

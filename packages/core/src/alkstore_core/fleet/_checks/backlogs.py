@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
 
     from alkstore_core._state.statistics.history import Totals
-    from alkstore_core.fleet._scope import Scope
+    from alkstore_core.fleet._checks.scope import Scope
 
 WINDOW_S: Final = 5 * MINUTE
 """At most the default `max_age`, so that the batch which began a backlog is not seen as growth."""

@@ -23,10 +23,10 @@ from alkstore_core._state.statistics.setbacks import (
     read_setbacks,
 )
 from alkstore_core._store.records import Records
-from alkstore_core.fleet._failure_facts import FAILING_AFTER, Facts, FailingPeriod
-from alkstore_core.fleet._failure_rules import MANY_RETRIES, classify
+from alkstore_core.fleet._checks.failure_facts import FAILING_AFTER, Facts, FailingPeriod
+from alkstore_core.fleet._checks.failure_rules import MANY_RETRIES, classify
+from alkstore_core.fleet._checks.snoozes import check_snoozes
 from alkstore_core.fleet._findings import FleetFinding, Subject
-from alkstore_core.fleet._snooze_checks import check_snoozes
 from alkstore_core.jobs import EXHAUSTED
 from alkstore_core.support.names import backing_queue
 from alkstore_core.support.stored_names import WORKER_PREFIX
@@ -36,9 +36,9 @@ if TYPE_CHECKING:
 
     from alkstore_core._state.crash_loops import CrashLoop
     from alkstore_core._state.statistics.setbacks import Reports
-    from alkstore_core.fleet._failure_rules import Dying, Failing, Verdict
-    from alkstore_core.fleet._scope import Scope
-    from alkstore_core.fleet._worker_rules import BadWorker
+    from alkstore_core.fleet._checks.failure_rules import Dying, Failing, Verdict
+    from alkstore_core.fleet._checks.scope import Scope
+    from alkstore_core.fleet._checks.worker_rules import BadWorker
     from alkstore_core.overview import QueueOverview
 
 _IF_EXPECTED: Final = (

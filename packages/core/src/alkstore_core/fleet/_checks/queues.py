@@ -10,11 +10,11 @@ from attrs import evolve
 from alkstore_core._display.formatting import age, some
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._store.records import Records
-from alkstore_core.fleet._backlogs import Trend, read_trends
-from alkstore_core.fleet._blocked import longest_blocked, longest_waiting_clean_ups
-from alkstore_core.fleet._causes import Cause, Causes
+from alkstore_core.fleet._checks.backlogs import Trend, read_trends
+from alkstore_core.fleet._checks.blocked import longest_blocked, longest_waiting_clean_ups
+from alkstore_core.fleet._checks.latest_deaths import Death, commonest
+from alkstore_core.fleet._details.causes import Cause, Causes
 from alkstore_core.fleet._findings import IF_IT_HANGS, FleetFinding, operand
-from alkstore_core.fleet._latest_deaths import Death, commonest
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import is_own_worker_id
 
@@ -22,8 +22,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from alkstore_core._state.serving import Server
+    from alkstore_core.fleet._checks.scope import Scope
     from alkstore_core.fleet._findings import Subject
-    from alkstore_core.fleet._scope import Scope
     from alkstore_core.overview import QueueOverview
     from alkstore_core.values import Job
 

@@ -12,7 +12,7 @@ from alkstore_core._display.formatting import age
 from alkstore_core._state import keys
 from alkstore_core._state.last_runs import read_last_runs
 from alkstore_core._store.records import PAGE
-from alkstore_core.fleet._failing_schedules import check_failing
+from alkstore_core.fleet._checks.failing_schedules import check_failing
 from alkstore_core.fleet._findings import IF_IT_HANGS, FleetFinding, Subject, operand
 from alkstore_core.support.stored_names import (
     DUE_PREFIX,
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from alkstore_core._state.task_names import TaskNames
-    from alkstore_core.fleet._scope import Scope
+    from alkstore_core.fleet._checks.scope import Scope
     from alkstore_core.tasks._schedules.stored import Schedule
 
 LATE_S: Final = 90

@@ -12,13 +12,13 @@ from alkstore_core._state.raised import RECENT_S
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.statistics.setbacks import OWN_MINUTES, RECOVERED
-from alkstore_core.fleet._failure_facts import find_period, passed, start_of, total_of
+from alkstore_core.fleet._checks.failure_facts import find_period, passed, start_of, total_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
 
     from alkstore_core._state.statistics.setbacks import Failures
-    from alkstore_core.fleet._failure_facts import Facts, FailingPeriod
+    from alkstore_core.fleet._checks.failure_facts import Facts, FailingPeriod
 
 FAILURES_PER_SUCCESS: Final = 1 / 3
 """Old code may fail only those jobs that new code has enqueued, so a quarter is enough."""

@@ -11,8 +11,8 @@ from alkstore_core._state.crash_loops import CrashLoop, read_crash_loop
 from alkstore_core._state.statistics.minutes import is_shared, queue_and_task
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
+from alkstore_core.fleet._checks.latest_deaths import Death, latest_deaths
 from alkstore_core.fleet._findings import Subject
-from alkstore_core.fleet._latest_deaths import Death, latest_deaths
 from alkstore_core.support.names import backing_queue, outbox_behind
 
 if TYPE_CHECKING:

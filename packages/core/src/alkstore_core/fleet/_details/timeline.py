@@ -15,9 +15,9 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
-from alkstore_core.fleet._messages import message_events
+from alkstore_core.fleet._details.messages import message_events
+from alkstore_core.fleet._details.workflows import describe, read_run, read_starts
 from alkstore_core.fleet._values import TimelineEvent
-from alkstore_core.fleet._workflows import describe, read_run, read_starts
 from alkstore_core.jobs import EXHAUSTED
 from alkstore_core.support.stored_names import (
     ATTEMPT_PART,
@@ -33,8 +33,8 @@ if TYPE_CHECKING:
 
     from alkstore_core._job_records.history import History
     from alkstore_core._store.records import Records
+    from alkstore_core.fleet._details.workflows import JobRun
     from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep
-    from alkstore_core.fleet._workflows import JobRun
     from alkstore_core.spi import FinishedJob
 
 CHILDREN: Final = 100

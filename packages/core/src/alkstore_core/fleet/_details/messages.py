@@ -10,8 +10,8 @@ from alkstore_core._job_records.conversations import messages_prefix, published_
 from alkstore_core._job_records.history import READ, fields_of
 from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._state.flows.unread import unread_prefix
+from alkstore_core.fleet._details.workflows import preview_of
 from alkstore_core.fleet._values import TimelineEvent
-from alkstore_core.fleet._workflows import preview_of
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records

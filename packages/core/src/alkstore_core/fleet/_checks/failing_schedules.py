@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core._job_records.run_outcomes import RunDeath
-    from alkstore_core.fleet._scope import Scope
+    from alkstore_core.fleet._checks.scope import Scope
     from alkstore_core.tasks._schedules.stored import Schedule
 
 IN_A_ROW: Final = 3

@@ -1,8 +1,4 @@
-"""Cancel a batch of waiting jobs in one transaction.
-
-A batch leaves out the jobs that have been claimed, or that another transaction has locked. Waiting
-for one of those while it holds the locks of the others could deadlock.
-"""
+"""Cancel any kind of job, and report whether it can still run."""
 
 from __future__ import annotations
 
@@ -14,9 +10,10 @@ from attrs import Factory, define
 from alkstore_core._job_records.cancellation import Cancellation
 from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core._job_records.watches import announce_deleted, fan_outs
-from alkstore_core._state import keys
-from alkstore_core._state.celery_messages import revoke_message
+from alkstore_core._state import keys, status
+from alkstore_core._state.celery_messages import actual_job, cancel_message, revoke_message
 from alkstore_core._state.flows.cancelling import cancel_descendants, record_cancelled
+from alkstore_core._state.flows.unstopped import find_unstopped
 from alkstore_core._state.frameworks import call_in, framework_of
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import NotSupported
@@ -26,8 +23,37 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core._store.records import Records
+    from alkstore_core.queues import JobSource
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
+
+
+async def cancel_job(
+    records: Records, source: JobSource, job_id: int, *, stop: bool = True
+) -> status.Cancelled | None:
+    """Cancel a job. Return `None` if it has finished, is dead or does not exist.
+
+    Unless `stop` is true, leave a running job alone and return `None`.
+    """
+    if (job := await actual_job(records.store, source, job_id)) is None:
+        return None
+    if call_in(job.payload):
+        return await cancel_message(records, job, stop=stop)
+    is_claimed = job.state is JobState.PROCESSING
+    with contextlib.suppress(NotSupported):
+        if ref := ref_of(job):
+            result = await status.cancel(records, job, stop=stop)
+            has_work = result == "removed" and (await find_unstopped(records, (ref,))).found
+            return "requested" if has_work else result
+        # The delete decides, because a worker may have claimed the job since it was read.
+        async with records.transaction() as session:
+            if await session.delete_unclaimed(job.queue, job.id):
+                await save_endings(session, (job,), "cancelled")
+                return "requested" if is_claimed else "removed"
+        is_claimed = True
+    if (is_claimed and not stop) or not await source.cancel(job_id):
+        return None
+    return "requested" if is_claimed else "removed"
 
 
 @define
@@ -45,7 +71,10 @@ class BatchResult:
 async def cancel_waiting(
     records: Records, jobs: Sequence[Job], result: BatchResult, *, stop: bool
 ) -> None:
-    """Cancel the waiting jobs among `jobs`. `stop` has the meaning that it has in `cancel_job`.
+    """Cancel the waiting jobs among `jobs` together. `stop` means what it does in `cancel_job`.
+
+    A batch leaves out the jobs that have been claimed, or that another transaction has locked.
+    Waiting for one of those while it holds the locks of the others could deadlock.
 
     Each commit is added to `result` at once, so that it is counted even if a later one fails.
     """

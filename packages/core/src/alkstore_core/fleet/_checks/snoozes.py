@@ -11,7 +11,7 @@ from alkstore_core.fleet._findings import FleetFinding
 
 if TYPE_CHECKING:
     from alkstore_core._state.statistics.setbacks import Snoozes
-    from alkstore_core.fleet._scope import Scope
+    from alkstore_core.fleet._checks.scope import Scope
 
 
 async def check_snoozes(scope: Scope, snoozes: list[Snoozes]) -> list[FleetFinding]:

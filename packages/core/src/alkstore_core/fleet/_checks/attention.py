@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state.exclusion import run_all
 from alkstore_core.errors import DatabaseError
-from alkstore_core.fleet._failure_checks import check_setbacks
+from alkstore_core.fleet._checks.failures import check_setbacks
+from alkstore_core.fleet._checks.queues import check_blocked, check_queues
+from alkstore_core.fleet._checks.running import check_running
+from alkstore_core.fleet._checks.schedules import check_schedules
+from alkstore_core.fleet._checks.scope import Scope
+from alkstore_core.fleet._checks.streams import check_streams
+from alkstore_core.fleet._checks.workflows import check_workflows
 from alkstore_core.fleet._findings import FleetFinding, Subject, worst_first
-from alkstore_core.fleet._queue_checks import check_blocked, check_queues
-from alkstore_core.fleet._running_checks import check_running
-from alkstore_core.fleet._schedule_checks import check_schedules
-from alkstore_core.fleet._scope import Scope
-from alkstore_core.fleet._stream_checks import check_streams
-from alkstore_core.fleet._workflow_checks import check_workflows
+from alkstore_core.overview import overview
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable, Callable, Sequence
 
+    from alkstore_core.fleet._values import WorkerInfo
     from alkstore_core.overview import Overview
     from alkstore_core.store import Store
 
@@ -71,3 +74,20 @@ async def _check_engine(scope: Scope) -> list[FleetFinding]:
         )
         for each in await scope.store.diagnose()
     ]
+
+
+async def findings_by_worker(
+    store: Store, workers: Sequence[WorkerInfo]
+) -> dict[str, list[FleetFinding]]:
+    """Return the findings that name a process as their cause, by `WorkerInfo.id`."""
+    named: dict[str, list[FleetFinding]] = {}
+    # The overview counts every queue, which is not worth it while no worker has failed.
+    if all(worker.last_failed_at is None for worker in workers):
+        return named
+    # A role may list the workers without being able to count jobs. `doctor` reports such errors.
+    with contextlib.suppress(DatabaseError):
+        scope = await Scope.read(store, await overview(store), MAX_AGE_S, MAX_LAG)
+        for each in await check_setbacks(scope):
+            for worker_id in each.workers:
+                named.setdefault(worker_id, []).append(each)
+    return named

@@ -8,21 +8,21 @@ from alkstore_core._state.raised import RECENT_S
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.minutes import HOUR, MINUTE
 from alkstore_core._state.statistics.setbacks import KEEP_S, NO_ERROR, RECOVERED, SUPERVISOR, merged
-from alkstore_core.fleet._failure_facts import (
+from alkstore_core.fleet._checks.failure_facts import (
     FAILING_AFTER,
     find_period,
     passed,
     start_of,
     total_of,
 )
-from alkstore_core.fleet._worker_rules import find_bad_workers
+from alkstore_core.fleet._checks.worker_rules import find_bad_workers
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from alkstore_core._state.statistics.setbacks import Failures
-    from alkstore_core.fleet._failure_facts import Facts, FailingPeriod
-    from alkstore_core.fleet._worker_rules import BadWorker
+    from alkstore_core.fleet._checks.failure_facts import Facts, FailingPeriod
+    from alkstore_core.fleet._checks.worker_rules import BadWorker
 
 MANY_RETRIES: Final = 100
 DEATH_RATES: Final = ((5 * MINUTE, 0.001), (15 * MINUTE, 0.1))

@@ -16,8 +16,8 @@ from alkstore_core.fleet._logs import current_line, stacks_of
 from alkstore_core.support.stored_names import WORKER_PREFIX
 
 if TYPE_CHECKING:
+    from alkstore_core.fleet._checks.scope import Scope
     from alkstore_core.fleet._findings import Subject
-    from alkstore_core.fleet._scope import Scope
 
 USUAL_PERCENTILE: Final = 95
 SLOW_FACTOR: Final = 3

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from alkstore_core._state.consumer_details import ConsumerDetails
-    from alkstore_core.fleet._scope import Scope
+    from alkstore_core.fleet._checks.scope import Scope
     from alkstore_core.overview import Overview
     from alkstore_core.store import Store
 

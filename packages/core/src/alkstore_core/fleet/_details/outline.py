@@ -8,16 +8,16 @@ from typing import TYPE_CHECKING, Final
 from attrs import define, field
 
 from alkstore_core._display.states import event_label
-from alkstore_core.fleet import _timeline as timeline
-from alkstore_core.fleet._branches import ROWS
-from alkstore_core.fleet._workflows import shown_value
+from alkstore_core.fleet._details import timeline
+from alkstore_core.fleet._details.branches import ROWS
+from alkstore_core.fleet._details.workflows import shown_value
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from alkstore_core._store.records import Records
+    from alkstore_core.fleet._details.workflows import JobRun
     from alkstore_core.fleet._values import ChildJob, TimelineEvent, WorkflowDetails, WorkflowStep
-    from alkstore_core.fleet._workflows import JobRun
 
 _TROUBLE: Final = frozenset({"failed", "dead", "expired", "held"})
 _FEW: Final = 8

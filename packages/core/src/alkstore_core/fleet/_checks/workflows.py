@@ -21,7 +21,7 @@ from alkstore_core.support.stored_names import (
 )
 
 if TYPE_CHECKING:
-    from alkstore_core.fleet._scope import Scope
+    from alkstore_core.fleet._checks.scope import Scope
 
 PILE: Final = 10
 """A job that is busy or asleep may leave fewer messages on a topic for later."""

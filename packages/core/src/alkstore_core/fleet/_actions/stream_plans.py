@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Literal
 from alkstore_core._display.formatting import age, some
 from alkstore_core._store.records import Records
 from alkstore_core.errors import NotSupported
-from alkstore_core.fleet import _consumer_actions as actions
+from alkstore_core.fleet._actions import consumers as actions
 from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.integers import I64_MAX
 

@@ -1,0 +1,1 @@
+"""The changes that an operator can make to jobs and consumers."""

@@ -1,0 +1,1 @@
+"""Read what is stored about jobs, workflows and workers, to describe them."""
