@@ -9,7 +9,7 @@ import textwrap
 
 from alkstore_core._job_records.clean_ups import clean_up_jobs
 from alkstore_core._job_records.conversations import end_conversations
-from alkstore_core._job_records.watches import busy_children, redrive
+from alkstore_core._job_records.watches import redrive, unstopped_child_records
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._state.flows.inboxes import add_message
 from alkstore_core._state.flows.lookahead import Lookahead
@@ -54,7 +54,7 @@ BUGS = [
     ("early clean-up", 27, CleanUpGate.too_early, "work = search", "work = None and search"),
     ("early clean-up", 27, _run, "if host.strays", "if False"),
     ("early clean-up", 240, TaskExecutor._plain, "if may_be_undone", "if False and may_be_undone"),
-    ("early clean-up", 153, busy_children, "in jobs", "in ()"),
+    ("early clean-up", 153, unstopped_child_records, "in jobs", "in ()"),
     # It does not wait for a predecessor's thread.
     ("early clean-up", 330, clean_up_jobs, ", inbox_of(cancelled)", ""),
     # The lease of a thread that has returned is left to expire.

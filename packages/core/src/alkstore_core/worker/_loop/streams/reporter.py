@@ -118,7 +118,7 @@ class Reporter:
         self._write_in(0)
 
     @property
-    def must_go_first(self) -> bool:
+    def must_write_before_handler(self) -> bool:
         """Whether to await `wait_for_write` before calling the handler.
 
         A SQLite transaction of the handler's own cannot write if a report commits after its read.
@@ -133,7 +133,7 @@ class Reporter:
         """Wait until a due or running write has ended, or for `WAIT_S`."""
         try:
             async with asyncio.timeout(WAIT_S):
-                while self.must_go_first:
+                while self.must_write_before_handler:
                     self._attempted.clear()
                     await self._attempted.wait()
         except TimeoutError:
