@@ -11,6 +11,7 @@ import weakref
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core.errors import DatabaseError
+from alkstore_core.support.availability import is_locked
 from alkstore_core.support.logs import event
 from alkstore_core.support.native_threads import runs_here
 
@@ -49,8 +50,7 @@ def warn_if_on_loop(store: Store) -> None:
 
 def explain_lock(error: BaseException) -> None:
     """Add the likely cause to the lock error of a synchronous call that has blocked a loop."""
-    is_locked = isinstance(error, DatabaseError) and " locked" in str(error)
-    if is_locked and asyncio._get_running_loop() is not None:
+    if isinstance(error, DatabaseError) and is_locked(error) and asyncio._get_running_loop():
         cause = "this call has blocked its event loop, so no transaction there could commit"
         error.args = (f"{error}; {cause}; {async_form()}",)
 

@@ -10,6 +10,8 @@ from alkstore_core.errors import DatabaseError
 
 _UNAVAILABLE: Final = ("08", "53300", "57P01", "57P02", "57P03")
 """SQLSTATEs: connection failures, too many connections, and a server that stops or starts."""
+_SQLITE_LOCKS: Final = (5, 6)
+"""The primary result codes `SQLITE_BUSY` and `SQLITE_LOCKED`."""
 
 
 def unavailability(error: BaseException) -> bool | None:
@@ -17,9 +19,7 @@ def unavailability(error: BaseException) -> bool | None:
 
     Return `None` if neither the engine, the database nor the operating system has given a reason.
     """
-    causes = [error]
-    while (cause := causes[-1].__cause__) is not None and cause not in causes:
-        causes.append(cause)
+    causes = _causes(error)
     sqlite3 = sys.modules.get("sqlite3")  # An engine without SQL must not load it.
     for cause in causes:
         if isinstance(cause, DatabaseError) and cause.is_outage is not None:
@@ -39,3 +39,19 @@ def unavailability(error: BaseException) -> bool | None:
     files = [cause.filename for cause in causes if isinstance(cause, OSError)]
     # Errors about a local file, such as a missing certificate, are permanent.
     return None in files if files else None
+
+
+def is_locked(error: BaseException) -> bool:
+    """Return whether a call has failed because another transaction holds the database's lock."""
+    for cause in _causes(error):
+        if (code := getattr(cause, "sqlite_errorcode", None)) is not None:
+            return code & 0xFF in _SQLITE_LOCKS
+    # There is no code if an engine has waited for a lock of its own, or uses another driver.
+    return " locked" in str(error)
+
+
+def _causes(error: BaseException) -> list[BaseException]:
+    causes = [error]
+    while (cause := causes[-1].__cause__) is not None and cause not in causes:
+        causes.append(cause)
+    return causes
