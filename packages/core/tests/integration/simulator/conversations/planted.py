@@ -61,7 +61,7 @@ BUGS = [
     ("late clean-up", 53, Strays._update, "in ended for", "in () for"),
     # A cancel makes no request for the chain, or a successor does not look for it.
     ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
-    ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None or", ""),
+    ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None", "False"),
     ("chain cancel", 58, Chain._cancel, "return latest.goes_on", "return False"),
     ("stale cancel", 164, redrive, "request_keys(job)", "[]"),
     ("chain status", 66, Chain._status, "status.finished and latest.goes_on", "False"),

@@ -88,12 +88,7 @@ class LenientState(Workflow):
 
     def check_pace(self, *, has_departed: bool = False) -> bool:
         """End the run if a saved step's speed may have changed its path. Return whether so."""
-        if (
-            not self.has_overtaken
-            or self.is_paced
-            or self.run.cause
-            or self.context.cancel_requested
-        ):
+        if not self.has_overtaken or self.is_paced or self.run.cause or self.context.cancellation:
             return False
         if not has_departed and self.has_reached((*PARTS, ".begun", ".waited")):
             return False
