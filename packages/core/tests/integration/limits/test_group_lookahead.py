@@ -163,7 +163,7 @@ async def test_check_that_was_put_off_still_repairs_a_release(rig, monkeypatch, 
     _, second, third, *_ = await rig.start(*[{}] * 9)
     await second.cancel()
     watcher = Watcher(rig.records, has_backlog=lambda: ending != "idle")
-    watcher.lookahead = rig.lookahead
+    watcher.releaser.lookahead = rig.lookahead
     await rig.settle(ack := await rig.ack())
     watcher.committed(ack.records)
     assert not watcher._has_work()
@@ -178,7 +178,7 @@ async def test_check_is_not_put_off_if_the_engine_ignores_the_release(rig):
     """Only the check makes the next job ready there."""
     await rig.start(*[{}] * 9)
     watcher = Watcher(rig.records)
-    watcher.lookahead = rig.lookahead
+    watcher.releaser.lookahead = rig.lookahead
     await rig.settle(ack := await rig.ack())
     watcher.committed(ack.records)
     assert watcher._has_work()

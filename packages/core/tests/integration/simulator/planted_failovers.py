@@ -29,7 +29,7 @@ BUGS = [
     ("--failovers --branches", 0, after_loss, "job.max_attempts == 1", "False"),
     ("--failovers --branches", 2, after_loss, "Snooze(0)", "OSError()"),
     # A group moves on by what a worker has read before a loss.
-    (_GROUPS, 0, Watcher.follow_epoch, "self.released_ids, self.lookahead =", "_ ="),
+    (_GROUPS, 0, Watcher.follow_epoch, "self.releaser =", "_ ="),
     # A worker does not store a group's next check again.
     (_GROUPS, 1, Watcher.follow_epoch, "self._rechecks.forget_stored()", "pass"),
 ]

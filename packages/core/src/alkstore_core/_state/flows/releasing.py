@@ -19,7 +19,7 @@ from attrs import Factory, define
 from alkstore_core._job_records.clean_ups import has_expiry
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
-from alkstore_core._state.flows.lookahead import MAX_GROUPS
+from alkstore_core._state.flows.lookahead import MAX_GROUPS, Lookahead
 from alkstore_core._state.limits import RECHECK_S, Limiter, Limits
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.waits import end_waits, locate_waits
@@ -27,10 +27,10 @@ from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.support.stored_names import ACTIVE_PREFIX
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
+    from collections.abc import Callable, Iterable, Mapping, Sequence
 
-    from alkstore_core._state.flows.lookahead import Lookahead
     from alkstore_core._state.flows.rechecks import Progress
+    from alkstore_core._state.waits import Located
     from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord, Wait
     from alkstore_core.values import Job
@@ -114,6 +114,7 @@ class _Group:
     """The entries to delete from the list of waiting jobs: their jobs may start or have ended."""
 
     def decide(self, jobs: Mapping[str, Job], now: int) -> None:
+        """Plan `after` and `passed`, without writing anything."""
         for ref, (_, limit) in self.before.items():
             job = jobs.get(ref)
             if job and not layout.has_ended(job, now) and is_released(self.before, job):
@@ -131,6 +132,16 @@ class _Group:
                 self.after[ref] = [_lasting_id(job), limit]
             self.passed.append(place)
 
+    def report(self, progress: Progress, depth: int, jobs: Mapping[str, Job], now: int) -> None:
+        """Note the checks and deletions that are needed once `after` has been saved."""
+        if len(self.passed) == depth and self.has_room():
+            progress.again.add(self.subject)
+            progress.deeper.add(self.subject)
+        elif self.state and not self.after:
+            progress.obsolete.append((self.state.key, self.state.version))
+        progress.obsolete += [(place.key, place.version) for place in self.passed]
+        progress.expect_expiry(self.subject, (jobs[ref] for ref in self.after), now)
+
     def has_room(self) -> bool:
         return all(len(self.after) < limit for _, limit in self.after.values())
 
@@ -143,72 +154,88 @@ class _Limited(NamedTuple):
     ready: int
 
 
-async def release(
-    records: Records,
-    subjects: Mapping[str, int],
-    released_ids: ReleasedIds,
-    lookahead: Lookahead,
-    progress: Progress,
-    *,
-    rates: bool,
-) -> None:
-    """Make the next jobs of some groups ready, as far as the groups' limits allow.
+class Releaser:
+    """Releases jobs, and remembers what one worker has learned from that in one epoch.
 
     Args:
-        records: The store's records.
-        subjects: The groups to check, each as `group/DIGEST`, and how many waiting jobs to read.
-        released_ids: Remembers the jobs that are made ready.
-        lookahead: Remembers the jobs that are next.
-        progress: Receives the work that remains.
+        mark: The store's `Store.mark`.
         rates: Whether to observe rate limits.
 
     """
+
+    def __init__(self, mark: Callable[[], float], *, rates: bool) -> None:
+        self.released_ids = ReleasedIds()
+        self.lookahead = Lookahead(mark)
+        self._rates = rates
+
+    async def release(
+        self, records: Records, depths: Mapping[str, int], progress: Progress
+    ) -> None:
+        """Make the next jobs of some groups ready, as far as the groups' limits allow.
+
+        Args:
+            records: The store's records.
+            depths: The groups to check, each as `group/DIGEST`, and how many waiting jobs to read.
+            progress: Receives the work that remains.
+
+        """
+        if (snapshot := await _read(records, depths)) is None:
+            return
+        groups, located, now = snapshot
+        jobs = {ref: each.job for ref, each in located.items()}
+        for group in groups:
+            group.decide(jobs, now)
+            front = group.front if len(groups) <= MAX_GROUPS else ()
+            self.lookahead.note(group.subject, front, located)
+        progress.again |= await _save(records, groups)
+        saved = [group for group in groups if group.subject not in progress.again]
+        for group in saved:
+            group.report(progress, depths[group.subject], jobs, now)
+        due, limited = self._waiting(saved, located, now)
+        due += await _within_rates(records, limited, now, progress) if limited else []
+        self.released_ids.add(job.id for job, _ in due if job.expires_at is None)
+        for ref in await end_waits(records, due):
+            progress.postpone(layout.group_of(jobs[ref].headers) or "", RECHECK_S, now)
+
+    def _waiting(
+        self, groups: Iterable[_Group], located: Mapping[str, Located], now: int
+    ) -> tuple[list[tuple[Job, Wait]], dict[Limits, _Limited]]:
+        """Return the released jobs that still wait: those without a rate limit, and the others."""
+        due: list[tuple[Job, Wait]] = []
+        limited: dict[Limits, _Limited] = {}
+        for group in groups:
+            own = [located[ref] for ref in group.after]
+            waiting = [(e.job, w) for e in own if (w := e.wait(now)) and w.reason == "group"]
+            if waiting and self._rates and (limits := rate_of(waiting[0][0])):
+                ready = sum(each.job.standing(now) == "ready" for each in own)
+                limited[limits] = _Limited(group.subject, waiting, ready)
+            else:
+                due += waiting
+        return due, limited
+
+
+async def _read(
+    records: Records, depths: Mapping[str, int]
+) -> tuple[list[_Group], dict[str, Located], int] | None:
+    """Return some groups, their jobs by ref and the time, or `None` if they are all empty."""
     # Read each group's list of jobs that may start before its list of waiting jobs. A job is added
     # to the first list before it is removed from the second, so this order cannot miss a job.
-    found = await records.reader().get_records([ACTIVE_PREFIX + each for each in subjects])
+    found = await records.reader().get_records([ACTIVE_PREFIX + each for each in depths])
     states = {layout.subject_in(state.key): state for state in found}
-    lines, depths = [layout.line(each) for each in subjects], subjects.values()
-    pages = await records.reader().scan_prefixes(lines, max(depths))
-    fronts = [page[:depth] for page, depth in zip(pages, depths, strict=True)]
+    lines = [layout.line(each) for each in depths]
+    pages = await records.reader().scan_prefixes(lines, max(depths.values()))
     groups = [
-        _Group(subject, states.get(subject), released_in(states.get(subject)), front)
-        for subject, front in zip(subjects, fronts, strict=True)
+        _Group(subject, states.get(subject), released_in(states.get(subject)), page[:depth])
+        for (subject, depth), page in zip(depths.items(), pages, strict=True)
     ]
-    if not (read := [*found, *(place for front in fronts for place in front)]):
-        return
+    places = [place for group in groups for place in group.front]
+    if not (found or places):
+        return None
     refs = [ref for group in groups for ref in group.before]
-    located = await locate_waits(records, refs + [p.owner or "" for f in fronts for p in f])
-    jobs = {ref: each.job for ref, each in located.items()}
-    # `now` is from before the jobs were read, which is safe: at worst, a job seems to be running or
-    # unexpired for a little longer.
-    now = max(each.read_at for each in read)
-    for group in groups:
-        group.decide(jobs, now)
-        lookahead.note(group.subject, group.front if len(groups) <= MAX_GROUPS else (), located)
-    progress.again |= await _save(records, groups)
-    due: list[tuple[Job, Wait]] = []
-    limited: dict[Limits, _Limited] = {}
-    for group in groups:
-        if group.subject in progress.again:
-            continue
-        if len(group.passed) == subjects[group.subject] and group.has_room():
-            progress.again.add(group.subject)
-            progress.deeper.add(group.subject)
-        elif group.state and not group.after:
-            progress.obsolete.append((group.state.key, group.state.version))
-        progress.obsolete += [(place.key, place.version) for place in group.passed]
-        progress.expect_expiry(group.subject, (jobs[ref] for ref in group.after), now)
-        own = [located[ref] for ref in group.after]
-        waiting = [(e.job, wait) for e in own if (wait := e.wait(now)) and wait.reason == "group"]
-        if waiting and rates and (limits := rate_of(waiting[0][0])):
-            ready = sum(each.job.standing(now) == "ready" for each in own)
-            limited[limits] = _Limited(group.subject, waiting, ready)
-        else:
-            due += waiting
-    due += await _within_rates(records, limited, now, progress) if limited else []
-    released_ids.add(job.id for job, _ in due if job.expires_at is None)
-    for ref in await end_waits(records, due):
-        progress.postpone(layout.group_of(jobs[ref].headers) or "", RECHECK_S, now)
+    located = await locate_waits(records, refs + [place.owner or "" for place in places])
+    # The time is from before the jobs were read, which is safe: at worst, a job seems to be running
+    # or unexpired for a little longer.
+    return groups, located, max(each.read_at for each in (*found, *places))
 
 
 async def _within_rates(
