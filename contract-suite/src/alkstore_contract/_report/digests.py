@@ -14,6 +14,7 @@ from pathlib import Path, PurePosixPath
 
 from packaging.requirements import InvalidRequirement, Requirement
 from packaging.utils import canonicalize_name
+from packaging.version import Version
 
 CORE = "alkstore-core"
 DISTRIBUTION = "alkstore-contract"
@@ -143,17 +144,20 @@ def _pinned_contract(found: Distribution) -> str:
     # because excluding only the next minor version still allows later ones.
     allowed = [
         (one, two)
-        for one in range(major + 2)
+        for one in range(major + 3)
         for two in range(minor + 20)
         if (one, two) != (major, minor)
         and any(pin.contains(f"{one}.{two}.{patch}") for patch in (0, 1, 99))
     ]
-    if pin.contains(distribution(CORE).version, prereleases=True):
+    if pin.contains(current := Version(distribution(CORE).version), prereleases=True):
         allowed.append((major, minor))
-    if not allowed or min(allowed) < (0, 1) or max(allowed) > (major, minor):
+    # From 1.0, only a major release may break an engine.
+    breaking = (major + 1,) if major else (0, minor + 1)
+    if not allowed or not (0, 1) <= min(allowed) <= (major, minor) or max(allowed) >= breaking:
+        oldest = min(current, Version(f"{major}.{minor}.0"))  # A candidate precedes its release.
         raise UncertifiableError(
             f"{found.name} requires {CORE}{pin}, which does not pin the contract; "
-            f"use {CORE}>={major}.{minor}.0,<{major}.{minor + 1}"
+            f"use {CORE}>={oldest},<{'.'.join(map(str, breaking))}"
         )
     return ".".join(map(str, min(allowed)))
 
