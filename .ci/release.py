@@ -85,6 +85,11 @@ def main(tag: str) -> None:
     for folder, project in new.items():
         if folder != OWN_VERSION and project["version"] != str(version):
             sys.exit(f"{folder} has the unreleased version {project['version']}: set {version}.")
+        if Version(project["version"]).is_prerelease != version.is_prerelease:
+            sys.exit(
+                f"{folder} has the version {project['version']}, but the tag is {tag}: "
+                "make both of them release candidates, or neither."
+            )
     print(json.dumps([project["name"].removeprefix("alkstore-") for project in new.values()]))
 
 

@@ -9,6 +9,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
+import project_urls
 import release
 
 pytestmark = pytest.mark.slow
@@ -91,3 +92,30 @@ def test_changed_packages_need_the_version_of_the_tag(version, code, error):
     write("packages/mem", version, code)
     with pytest.raises(SystemExit, match=error):
         release.main("v0.7.1")
+
+
+def test_a_candidate_is_published_before_its_release(capfd):
+    """A candidate's tag publishes only candidates, and the final release follows it."""
+    write("packages/core", "0.7.1rc1", CORE)
+    write("packages/localstores", "0.1.7", "")
+    with pytest.raises(SystemExit, match="both of them release candidates"):
+        release.main("v0.7.1rc1")
+    write("packages/localstores", "0.1.6", "")
+    release.main("v0.7.1rc1")
+    release.git("-c", "user.name=test", "-c", "user.email=", "commit", "-qam", "test")
+    release.git("tag", "v0.7.1rc1")
+    write("packages/core", "0.7.1", CORE)
+    release.main("v0.7.1")
+    assert ['["core"]'] * 2 == capfd.readouterr().out.splitlines()
+
+
+def test_every_package_links_to_the_publishing_repository():
+    """The links in each package's metadata come from the addresses that the workflow passes."""
+    project_urls.main("https://example.com/code", "https://example.org/manual/")
+    urls = {
+        "Documentation": "https://example.org/manual/",
+        "Changelog": "https://example.org/manual/reference/changelogs.html",
+        "Source": "https://example.com/code",
+        "Issues": "https://example.com/code/issues",
+    }
+    assert [urls] * 4 == [each["urls"] for each in release.projects(Path.cwd()).values()]

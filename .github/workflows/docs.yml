@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -23,18 +24,3 @@ jobs:
       - uses: actions/upload-pages-artifact@v5
         with:
           path: docs/_build/html
-
-  publish:
-    if: github.event_name == 'push'
-    needs: build
-    runs-on: ubuntu-latest
-    timeout-minutes: 10
-    environment:
-      name: github-pages
-      url: ${{ steps.deployment.outputs.page_url }}
-    permissions:
-      id-token: write # tells the pages service which workflow this is
-      pages: write
-    steps:
-      - id: deployment
-        uses: actions/deploy-pages@v5

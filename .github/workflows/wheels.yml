@@ -5,6 +5,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      manual:
+        description: The address of the published manual
+        type: string
+        required: true
 
 env:
   ALKSTORE_TEST_RETRY: "off"
@@ -23,6 +28,11 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.11"
+      - name: Link the packages to this repository and its manual
+        if: inputs.manual
+        run: python .ci/project_urls.py "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "$MANUAL"
+        env:
+          MANUAL: ${{ inputs.manual }}
       - name: Check contents, and that each wheel installs and imports alone
         run: make test-all LEGS=workspace
       - name: Build

@@ -179,7 +179,7 @@ def test_wheel_has_every_source_file(house, name):
 @each_distribution
 def test_sdist_has_sources_tests_and_licence(house, name):
     """Each alkstore package's source distribution contains its sources, tests, licence and
-    changelog. It contains no `.pyc` files.
+    changelog. It contains no `.pyc` files, and no recordings of earlier releases.
     """
     root = f"{name.replace('-', '_')}-{MEMBERS[name]['version']}"
     with tarfile.open(house / f"{root}.tar.gz") as archive:
@@ -188,7 +188,7 @@ def test_sdist_has_sources_tests_and_licence(house, name):
         assert f"{root}/{expected}" in names
     assert any(n.startswith(f"{root}/tests/") for n in names)
     assert any(n.startswith(f"{root}/src/") for n in names)
-    assert not [n for n in names if n.endswith(".pyc")]
+    assert not [n for n in names if n.endswith(".pyc") or "/tests/compat/" in n]
 
 
 @each_distribution

@@ -74,7 +74,8 @@ def test_packages_allow_each_others_patch_releases(member):
     for needed in map(Requirement, itertools.chain(project["dependencies"], *extras)):
         if needed.name in NAMES:
             major, minor, patch = versions[needed.name].release
-            ranges = [f">={major}.{minor}.{n},<{major}.{minor + 1}" for n in range(patch + 1)]
+            oldest = [*(f"{major}.{minor}.{n}" for n in range(patch)), versions[needed.name]]
+            ranges = [f">={each},<{major}.{minor + 1}" for each in oldest]
             assert needed.specifier in map(SpecifierSet, ranges)
 
 
