@@ -65,51 +65,88 @@ def read(wrapper: FunctionType, inner: Any, instance: Any = None) -> Forwarding:
     node = _definition(wrapper)
     if node is None:
         return Forwarding(inner)
-    own = node.args
-    named = [*own.posonlyargs, *own.args, *own.kwonlyargs]
-    scope = _closure(wrapper)
-    if instance is not None and named:
-        scope[named[0].arg] = instance
-    star, stars = (each.arg if each else None for each in (own.vararg, own.kwarg))
-    calls = [each for each in ast.walk(node) if isinstance(each, ast.Call)]
-    if inner is None:
-        starred = (c for c in calls if any(_is_star(each, star) for each in c.args))
-        found = {id(f): f for c in starred if callable(f := _value(c.func, scope))}
-        if len(found) != 1:
-            return Forwarding(None)
-        (inner,) = found.values()
-    calls = [call for call in calls if _value(call.func, scope) is inner]
-    parents = {child: each for each in ast.walk(node) for child in ast.iter_child_nodes(each)}
-    uses = [(each, parents[each]) for each in parents if isinstance(each, ast.Name)]
-    changed = {name.id for name, _ in uses if not isinstance(name.ctx, ast.Load)}
-    kept = {each.arg for each in named} - changed
-    shapes = {_shape(call, kept, star, stars) for call in calls}
-    understood = (
-        len(shapes) == 1
-        and not changed & {star, stars}
-        and all(_only_reads(parent) for name, parent in uses if name.id == stars)
-        and not any(_escapes(name, parent, scope, inner) for name, parent in uses)
-    )
-    prepends = any(_is_star(each, star) for call in calls for each in call.args[1:])
-    star_uses = [parent for name, parent in uses if name.id == star]
-    prepends |= any(isinstance(u, ast.BinOp) and isinstance(u.left, ast.Tuple) for u in star_uses)
-    prepends |= any(
-        isinstance(each, ast.Tuple) and any(_is_star(item, star) for item in each.elts[1:])
-        for each in parents
-        if star in changed
-    )
-    is_method = any(_is_bound(call.func, scope, inner) for call in calls)
-    # The `*args` of a decorator on `__call__` begin with the instance.
-    is_method |= bool(calls) and instance is not None and not (own.posonlyargs or own.args)
+    source = _Source(node, _closure(wrapper), instance)
+    if inner is None and (inner := source.called_with_star()) is None:
+        return Forwarding(None)
+    calls = source.calls_of(inner)
+    shapes = source.shapes_of(calls)
+    understood = len(shapes) == 1 and not source.may_change_arguments(inner)
+    prepends, is_method = source.prepends(calls), source.is_method(calls, inner)
     return Forwarding(
         inner,
         shapes.pop() if understood else None,
-        _returns(node, calls, uses),
-        (prepends and not understood) or _indexes(node, star_uses, parents),
-        prepends or is_method,
-        tuple((each.arg, ast.unparse(each.annotation)) for each in named if each.annotation),
-        is_method,
+        returns=_returns(node, calls, source.uses),
+        needs_positional=(prepends and not understood) or source.indexes_star(),
+        prepends=prepends or is_method,
+        annotations=source.annotations(),
+        is_method=is_method,
     )
+
+
+class _Source:
+    """A wrapper's syntax tree. `star` and `stars` are the names of its `*args` and `**kwargs`."""
+
+    def __init__(self, node: _Function, scope: dict[str, Any], instance: Any) -> None:
+        self.node, self.scope, self.instance = node, scope, instance
+        own = node.args
+        self.named = [*own.posonlyargs, *own.args, *own.kwonlyargs]
+        if instance is not None and self.named:
+            scope[self.named[0].arg] = instance
+        self.star, self.stars = (each.arg if each else None for each in (own.vararg, own.kwarg))
+        self.parents = {c: each for each in ast.walk(node) for c in ast.iter_child_nodes(each)}
+        self.calls = [each for each in self.parents if isinstance(each, ast.Call)]
+        self.uses = [(n, parent) for n, parent in self.parents.items() if isinstance(n, ast.Name)]
+        self.changed = {name.id for name, _ in self.uses if not isinstance(name.ctx, ast.Load)}
+
+    def called_with_star(self) -> Any:
+        """Return the function that is called with `*args`, or `None` unless there is just one."""
+        called = (_value(c.func, self.scope) for c in self.calls if self._has_star(c.args))
+        found = {id(each): each for each in called if callable(each)}
+        return found.popitem()[1] if len(found) == 1 else None
+
+    def calls_of(self, inner: Any) -> list[ast.Call]:
+        return [call for call in self.calls if _value(call.func, self.scope) is inner]
+
+    def shapes_of(self, calls: list[ast.Call]) -> set[Call | None]:
+        kept = {each.arg for each in self.named} - self.changed
+        return {_shape(call, kept, self.star, self.stars) for call in calls}
+
+    def may_change_arguments(self, inner: Any) -> bool:
+        """Return whether `inner` may get other arguments than its calls show."""
+        return (
+            bool(self.changed & {self.star, self.stars})
+            or not all(map(_only_reads, self._uses_of(self.stars)))
+            or any(_escapes(name, parent, self.scope, inner) for name, parent in self.uses)
+        )
+
+    def prepends(self, calls: list[ast.Call]) -> bool:
+        """Look for `inner(own, *args)`, `(own,) + args` or `args = (own, *args)`."""
+        sums = (each for each in self._uses_of(self.star) if isinstance(each, ast.BinOp))
+        tuples = (each for each in self.parents if isinstance(each, ast.Tuple))
+        return (
+            any(self._has_star(call.args[1:]) for call in calls)
+            or any(isinstance(each.left, ast.Tuple) for each in sums)
+            or (self.star in self.changed and any(self._has_star(t.elts[1:]) for t in tuples))
+        )
+
+    def is_method(self, calls: list[ast.Call], inner: Any) -> bool:
+        own = self.node.args
+        # The `*args` of a decorator on `__call__` begin with the instance.
+        if calls and self.instance is not None and not (own.posonlyargs or own.args):
+            return True
+        return any(_is_bound(call.func, self.scope, inner) for call in calls)
+
+    def indexes_star(self) -> bool:
+        return _indexes(self.node, self._uses_of(self.star), self.parents)
+
+    def annotations(self) -> tuple[tuple[str, str], ...]:
+        return tuple((a.arg, ast.unparse(a.annotation)) for a in self.named if a.annotation)
+
+    def _uses_of(self, variable: str | None) -> list[ast.AST]:
+        return [parent for name, parent in self.uses if name.id == variable]
+
+    def _has_star(self, items: list[ast.expr]) -> bool:
+        return any(_is_star(each, self.star) for each in items)
 
 
 def _is_bound(node: ast.AST, scope: dict[str, Any], inner: Any) -> bool:
