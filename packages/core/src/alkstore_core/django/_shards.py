@@ -14,6 +14,7 @@ from alkstore_core.django._settings import is_testing, job_aliases, setting
 from alkstore_core.django._stores import alias_of
 from alkstore_core.django._testing import alias_being_created, is_forbidden
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.private_names import is_in_atomic
 from alkstore_core.support.shards import DEFAULT, active_shard, in_shard
 from alkstore_core.tasks._stores.directory import Shards
 
@@ -118,8 +119,7 @@ class DjangoShards(Shards):
         aliases = [
             connection.alias
             for connection in connections.all(initialized_only=True)
-            # Ignore the blocks that `TestCase` opens, as Django's own `durable` check does.
-            if any(not block._from_testcase for block in connection.atomic_blocks)  # noqa: SLF001
+            if is_in_atomic(connection)
         ]
         shards = [alias for alias in aliases if alias in self.sources]
         if not shards or setting("DATABASE") in aliases:

@@ -11,24 +11,25 @@ from __future__ import annotations
 import contextlib
 from contextvars import ContextVar
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from asyncpg import connect_utils
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Generator
+    from collections.abc import Generator
 
 _CLIENT_FILES: Final = ("postgresql.crt", "postgresql.key")
 _ROOT_FILES: Final = ("root.crt", "root.crl")
 
-_find: Final[Callable[[str], Path | None]] = connect_utils._dot_postgresql_path  # noqa: SLF001
+_find: Final[Any] = getattr(connect_utils, "_dot_postgresql_path", None)
+"""If a release of asyncpg lacks this function, no file is skipped."""
 _skipped: Final[ContextVar[tuple[str, ...]]] = ContextVar("skipped_certificates", default=())
 
 
 @contextlib.contextmanager
 def skipping_unreachable_certificates() -> Generator[None]:
     """Treat unreachable default files as absent, only for connections made in this block."""
-    if unreachable := _unreachable():
+    if (unreachable := _unreachable()) and _find is not None:
         connect_utils._dot_postgresql_path = _find_unless_skipped  # noqa: SLF001
     token = _skipped.set(unreachable)
     try:

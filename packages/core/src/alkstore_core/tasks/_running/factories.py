@@ -7,6 +7,7 @@ import sys
 from typing import Any
 
 from alkstore_core._store.handles import is_handle
+from alkstore_core.support.private_names import is_in_atomic
 
 
 def transaction_of(factory: object, manager: Any, entered: Any) -> Any:
@@ -35,8 +36,4 @@ def in_atomic_block() -> bool:
     db = sys.modules.get("django.db")
     if db is None or not sys.modules["django.conf"].settings.configured:
         return False
-    return any(
-        not block._from_testcase  # noqa: SLF001 - Django's own check for `durable` reads it.
-        for connection in db.connections.all(initialized_only=True)
-        for block in connection.atomic_blocks
-    )
+    return any(map(is_in_atomic, db.connections.all(initialized_only=True)))
