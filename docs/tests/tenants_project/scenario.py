@@ -42,6 +42,10 @@ from alkstore_core.django import app
 from alkstore_core.sync import SyncFleet
 from shop import tasks, views
 
+# A worker clears this undocumented cache after it has restored a job's settings.
+with connection.cursor():
+    assert ["public"] == connection.search_path_set_schemas
+
 TENANTS = ("acme", "globex")
 VIEWS = ("invoice", "reprice", "ship")
 NOTES = (
