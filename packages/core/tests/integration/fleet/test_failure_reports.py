@@ -31,8 +31,7 @@ from alkstore_core._supervisor.recovery import recover
 from alkstore_core.worker import Worker
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
 from alkstore_core.worker._loop.reporting import reporter
-from alkstore_core.worker._loop.reporting.recent import RecentCounts
-from alkstore_core.worker._loop.reporting.setbacks import Setbacks
+from alkstore_core.worker._loop.reporting.setbacks import RecentCounts, Setbacks
 
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 

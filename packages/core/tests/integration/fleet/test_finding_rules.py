@@ -30,7 +30,7 @@ from alkstore_core.fleet._checks.failure_facts import find_period
 from alkstore_core.prometheus import WorkerMetrics
 from alkstore_core.prometheus._families import findings_family
 from alkstore_core.worker import TaskFailed, Worker
-from alkstore_core.worker._loop.jobs.budget import JobBudget
+from alkstore_core.worker._loop.jobs.slots import JobBudget
 from alkstore_core.worker._loop.reporting import reporter
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)

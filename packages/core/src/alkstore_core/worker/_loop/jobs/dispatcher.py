@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.jobs.attempts import Attempts
-from alkstore_core.worker._loop.jobs.budget import JobBudget
+from alkstore_core.worker._loop.jobs.slots import JobBudget
 
 if TYPE_CHECKING:
     from collections.abc import Callable

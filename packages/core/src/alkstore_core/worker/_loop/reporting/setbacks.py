@@ -10,11 +10,13 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from attrs import Factory, define, evolve
 
 from alkstore_core._state import keys
-from alkstore_core._state.statistics.minutes import MINUTE
+from alkstore_core._state.statistics.history import Totals
+from alkstore_core._state.statistics.minutes import MINUTE, is_shared
 from alkstore_core._state.statistics.setbacks import (
     KEEP_S,
     LATE_S,
     LATEST_S,
+    OWN_MINUTES,
     RECOVERED,
     Deaths,
     Failures,
@@ -28,10 +30,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from alkstore_core._attempts.outcomes import Setback
-    from alkstore_core._state.statistics.history import Totals
     from alkstore_core.spi import RecordWrite
     from alkstore_core.values import Job
-    from alkstore_core.worker._loop.reporting.recent import RecentCounts
 
 SAMPLE: Final = 50
 """How many of a queue's latest setbacks are kept."""
@@ -69,6 +69,43 @@ class _Snoozing:
     due: float = 0
     count: int = 0
     is_postponed: bool = False
+
+
+class RecentCounts:
+    """For each stored queue or `shared_name`, the counts of the last minutes that have any.
+
+    This is a process's own part of the history, so that it can be compared with other workers.
+    """
+
+    def __init__(self) -> None:
+        self._series: dict[str, deque[tuple[int, Totals]]] = {}
+
+    def add(self, name: str, minute: int, totals: Totals) -> None:
+        """Add counts to the current minute."""
+        series = self._series.setdefault(name, deque(maxlen=OWN_MINUTES))
+        if not series or series[-1][0] != minute:
+            series.append((minute, Totals()))
+        series[-1][1].add(totals)
+
+    def prune(self, now: int) -> None:
+        """Forget the names that have been idle for a long time."""
+        self._series = {k: each for k, each in self._series.items() if now - each[-1][0] <= KEEP_S}
+
+    def rows(self, name: str) -> list[tuple[int, ...]]:
+        """Return the value of `Failures.minutes`."""
+        series = self._series.get(name, ())
+        return [(at, each.succeeded, each.failed, each.dead, each.started) for at, each in series]
+
+    def summary(self, now: int) -> dict[str, int]:
+        """Return the successes and failures of all queues in the last `OWN_MINUTES`."""
+        queues = (series for name, series in self._series.items() if not is_shared(name))
+        recent = [
+            each for series in queues for at, each in series if now - at < OWN_MINUTES * MINUTE
+        ]
+        return {
+            "succeeded": sum(each.succeeded for each in recent),
+            "failed": sum(each.failed for each in recent),
+        }
 
 
 class Setbacks:
