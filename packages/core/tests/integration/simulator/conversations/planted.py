@@ -21,8 +21,8 @@ from alkstore_core.worker._tasks.admission.clean_up_gate import CleanUpGate
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.receivers import Receivers
 from alkstore_core.worker._tasks.strays import Strays
+from alkstore_core.worker._tasks.workflows.engine.clean_ups import Leftovers
 from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
-from alkstore_core.worker._tasks.workflows.engine.leftovers import Leftovers
 from alkstore_core.worker._tasks.workflows.engine.messages import _take
 from alkstore_core.worker._tasks.workflows.engine.step_calls import _run
 from alkstore_core.worker._tasks.workflows.strict.dropped_messages import with_dropped

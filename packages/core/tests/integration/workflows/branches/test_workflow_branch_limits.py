@@ -6,12 +6,12 @@ import pytest
 from flow_rig import on_memory, redrive
 
 from alkstore_core._state.flows import layout
-from alkstore_core.worker._tasks.workflows.engine import entry
+from alkstore_core.worker._tasks.workflows.engine import workflow as engine
 
 
 @pytest.fixture(autouse=True)
 def _small_limits(monkeypatch):
-    monkeypatch.setattr(entry, "MAX_CHECKPOINTS", 5)
+    monkeypatch.setattr(engine, "MAX_CHECKPOINTS", 5)
     monkeypatch.setattr(layout, "MAX_JOB_BYTES", 100_000)
     monkeypatch.setattr(layout, "MAX_BRANCH_BYTES", 800_000)
 

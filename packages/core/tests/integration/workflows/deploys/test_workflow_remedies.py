@@ -13,7 +13,7 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import App, TxHandle
-from alkstore_core.worker._tasks.workflows.engine import entry
+from alkstore_core.worker._tasks.workflows.engine import workflow as engine
 from alkstore_core.worker._tasks.workflows.engine.forks import items
 
 pytestmark = on_memory
@@ -370,7 +370,7 @@ async def test_remedy_neither_drops_nor_doubles(
     store, caplog, monkeypatch, remedy, state, rolls_back
 ):
     """One order starts before the deploy and one after it, and both requests are repeated."""
-    for module in (entry, items):
+    for module in (engine, items):
         monkeypatch.setattr(module, "MAX_CHECKPOINTS", LIMIT)
     shop = Shop(store, remedy, state)
     await shop.deploy(remedy.before)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import itertools
 import json
@@ -11,10 +12,10 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import record
-from alkstore_core.worker._tasks.workflows.lenient import timeouts
+from alkstore_core.worker._tasks.workflows.lenient import branches, timeouts
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Collection, Iterable
 
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches
     from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
@@ -34,8 +35,8 @@ def start_of(point: LenientCheckpoint) -> str:
 class SavedOrder:
     """One run's position in `LenientState.history`."""
 
-    def __init__(self, workflow: LenientState, branches: Branches) -> None:
-        self._branches = branches
+    def __init__(self, workflow: LenientState, tasks: Branches) -> None:
+        self._branches = tasks
         self._workflow = workflow
         self._passed: set[str] = set()
         """The saved turns that this run went on without, and no longer waits for."""
@@ -121,6 +122,27 @@ class SavedOrder:
         """Let a step give up its saved arguments. Return false if another has already got one."""
         self._released.update(old for _, old, _ in changes)
         return self._released.isdisjoint(new for _, new in self._gained)
+
+    def has_time(self, blocked: Iterable[LenientCheckpoint]) -> bool:
+        """Return whether the `blocked` checkpoints should keep waiting for a busy branch."""
+        workflow, tasks = self._workflow, self._branches
+        run, is_real = workflow.run, workflow.host.has_real_clock
+        self.note_busy(busy := tasks.busy())
+        if run.timeout and workflow.context.store.mark() > run.ends_at - run.timeout / 4:
+            return False
+        # The polls or I/O of a waiting branch's parent would start again, and lose their race.
+        # A child job may need this job's slot, so a wait for children does not count.
+        waits = (point for point in blocked if not point.has("children"))
+        parents = {each for point in waits for each in point.branch.lineage()}.intersection(busy)
+        is_racing = is_real and any(
+            tasks.is_outside(each) and not each.is_idle() for each in parents
+        )
+        grace = branches.MAX_GRACE_S
+        # If saved outcomes are left, an earlier run got further, so the branch will probably come.
+        if not (self.head() or is_racing):
+            grace = min(grace, branches.GRACE_S * 4 ** (workflow.stalls() if is_real else 0))
+        now = asyncio.get_running_loop().time()
+        return sum(each.has_time(grace, now) for each in busy) > 0
 
     def note_busy(self, busy: list[Branch]) -> None:
         """Note the branches that await something other than a checkpoint."""

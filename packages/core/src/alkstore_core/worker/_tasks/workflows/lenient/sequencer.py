@@ -23,7 +23,6 @@ from alkstore_core.worker._tasks.workflows.engine.current import inside, tick
 from alkstore_core.worker._tasks.workflows.engine.live_waits import LiveWaits
 from alkstore_core.worker._tasks.workflows.lenient.asyncio_internals import running_loop
 from alkstore_core.worker._tasks.workflows.lenient.branches import Sleep
-from alkstore_core.worker._tasks.workflows.lenient.grace import has_time
 from alkstore_core.worker._tasks.workflows.lenient.noting import settle
 from alkstore_core.worker._tasks.workflows.lenient.pacing import Pacing
 from alkstore_core.worker._tasks.workflows.lenient.saved_order import SavedOrder, start_of
@@ -325,7 +324,7 @@ class Sequencer:
                 await self._save(first, tokens)
             else:
                 return self._give_turn(first)
-        elif self._is_blocked() and not self._has_time():
+        elif self._is_blocked() and not self.order.has_time(self._blocked):
             self._suspend(list(self._blocked))
         else:
             return False
@@ -357,7 +356,7 @@ class Sequencer:
         others = [each for each in timeouts.deferred() if not timeouts.limits_branches(each)]
         for timeout in others:
             timeout.expire()
-        return not (others or self._has_time())
+        return not (others or self.order.has_time(self._blocked))
 
     async def _expire(self, timer: Timeout, saved: str | None) -> bool:
         point = self._timeouts.as_failure(timer, saved or self._timeouts.new_token(timer))
@@ -373,9 +372,6 @@ class Sequencer:
         self._failures.left(point)
         timer.expire()
         return True
-
-    def _has_time(self) -> bool:
-        return has_time(self._workflow, self._branches, self.order, self._blocked)
 
     async def _save(self, point: LenientCheckpoint, tokens: list[str]) -> None:
         begun = [start_of(each) for each in self._unlisted if each not in self._blocked]

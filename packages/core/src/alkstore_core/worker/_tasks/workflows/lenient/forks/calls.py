@@ -12,9 +12,9 @@ from alkstore_core.errors import CodecError
 from alkstore_core.worker._tasks.workflows.engine import values
 from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.forks import items
-from alkstore_core.worker._tasks.workflows.engine.forks.joining import join
+from alkstore_core.worker._tasks.workflows.engine.forks.calls import join
 from alkstore_core.worker._tasks.workflows.lenient.arguments import fingerprint
-from alkstore_core.worker._tasks.workflows.lenient.forks.replay import LenientReplay
+from alkstore_core.worker._tasks.workflows.lenient.forks.moves import LenientReplay
 from alkstore_core.worker._tasks.workflows.lenient.forks.scheduler import LenientScheduler
 from alkstore_core.worker._tasks.workflows.lenient.forks.strands import LenientFork
 

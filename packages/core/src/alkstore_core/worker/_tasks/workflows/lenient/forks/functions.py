@@ -10,7 +10,7 @@ import weakref
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Retry, Snooze
-from alkstore_core.worker._tasks.workflows.engine.forks.functions import is_plain
+from alkstore_core.worker._tasks.workflows.engine.forks.calls import is_plain
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure, has_acted
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 from alkstore_core.worker._tasks.workflows.engine.step_calls import in_thread
