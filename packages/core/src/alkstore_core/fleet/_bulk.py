@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Final, Self
 
 from attrs import define, evolve, field, frozen
 
+from alkstore_core._job_records import layout
 from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.celery_messages import (
     actual_job,
     redrive_message,
     rerun_message,
 )
-from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.status import TASK_STATES, read_status

@@ -7,7 +7,7 @@ from flow_rig import leftovers, stored_job
 from task_rig import running
 from waiting import until
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._state.flows.lookahead import Lookahead
 from alkstore_core._state.waits import locate_waits
 from alkstore_core._store.records import Records

@@ -5,7 +5,7 @@ import math
 import re
 from collections import defaultdict
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core.support.stored_names import REF_HEADER
 
 from .facts import Claim, Request, Trouble

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._state.flows.rechecks import CHECK_S
 from alkstore_core._store.records import PAGE, record
 from alkstore_core.support.stored_names import ACTIVE_PREFIX, AUDIT_CURSOR_KEY

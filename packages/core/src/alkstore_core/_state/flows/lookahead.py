@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._state.flows.group_options import concurrency_of
 from alkstore_core._state.status import is_sent
 from alkstore_core._store.records import record, ref_of

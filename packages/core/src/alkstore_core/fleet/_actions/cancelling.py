@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING
 from attrs import Factory, define
 
 from alkstore_core._job_records.cancellation import Cancellation
+from alkstore_core._job_records.layout import fan_outs
 from alkstore_core._job_records.schedule_runs import save_endings
-from alkstore_core._job_records.watches import announce_deleted, fan_outs
+from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys, status
 from alkstore_core._state.celery_messages import actual_job, cancel_message, revoke_message
 from alkstore_core._state.flows.cancelling import cancel_descendants, record_cancelled

@@ -5,10 +5,10 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING, Final, cast
 
+from alkstore_core._job_records import layout
 from alkstore_core._job_records.finished import NEVER, as_job
 from alkstore_core._state import keys
 from alkstore_core._state.celery_messages import find_message, rerun_message
-from alkstore_core._state.flows import layout
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import CodecError, InvalidArgument

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 from alkstore_core._attempts.exceptions import ResultUnavailable
 from alkstore_core._codec.unset import restore_unset
 from alkstore_core._job_records.conversations import passed_key, published_key
+from alkstore_core._job_records.layout import MAX_NAME
 from alkstore_core._state.chains import find_for_task
-from alkstore_core._state.flows.layout import MAX_NAME
 from alkstore_core._state.flows.unread import is_set_aside
 from alkstore_core._state.status import read_queue, read_successors
 from alkstore_core.errors import InvalidArgument

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from attrs import field, frozen
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core.fleet._details.branches import signal_of
 from alkstore_core.fleet._details.messages import message_events, read_published
 from alkstore_core.fleet._details.outline import Row, abridge, read_outline, times_in

@@ -7,8 +7,8 @@ import contextlib
 import time
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._job_records import layout
 from alkstore_core._process.timers import Retrier
-from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import Fired

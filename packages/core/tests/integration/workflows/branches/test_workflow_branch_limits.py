@@ -5,7 +5,7 @@ import functools
 import pytest
 from flow_rig import on_memory, redrive
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core.worker._tasks.workflows.engine import workflow as engine
 
 

@@ -11,7 +11,7 @@ from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import App, current_job
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._state.waits import locate_waits
 from alkstore_core._store.records import Records, record
 from alkstore_core.worker import DeadJob, Snooze

@@ -8,7 +8,7 @@ import pytest
 from flow_rig import engine_independent, settle, start
 from task_rig import OnEveryEngine
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import Records, record
 

@@ -17,7 +17,7 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, Retry, current_job
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._store.records import Records
 from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
 from alkstore_core.worker._tasks.workflows.engine.replayed_sets import SavedSets

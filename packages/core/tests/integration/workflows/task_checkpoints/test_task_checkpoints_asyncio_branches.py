@@ -10,7 +10,7 @@ from shop_steps import pause, together
 from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Fail, Retry, Snooze, TaskFailed, current_job

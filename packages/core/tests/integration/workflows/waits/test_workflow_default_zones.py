@@ -14,7 +14,7 @@ import pytest
 from flow_rig import on_memory
 
 from alkstore_core._codec.zones import describe_zones, restore_zones
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core.worker._tasks.workflows.engine import signal_defaults
 
 BERLIN = ZoneInfo("Europe/Berlin")

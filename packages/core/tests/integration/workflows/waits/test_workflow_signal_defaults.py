@@ -11,7 +11,7 @@ import pydantic
 import pytest
 from flow_rig import engine_independent, on_memory
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._store.records import Records, record
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.run_state import RunState

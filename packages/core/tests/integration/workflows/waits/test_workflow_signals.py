@@ -21,7 +21,7 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import CodecError, InvalidArgument
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Fail, current_job

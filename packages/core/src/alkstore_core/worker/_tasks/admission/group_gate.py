@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING
 
+from alkstore_core._job_records import layout
 from alkstore_core._state.exclusion import run_all
-from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import rate_of
 from alkstore_core._state.flows.releasing import is_released, released_in
 from alkstore_core._state.limits import Limiter

@@ -6,8 +6,8 @@ import threading
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._job_records import layout
 from alkstore_core._state import keys
-from alkstore_core._state.flows import layout
 from alkstore_core._store.basis import Basis, read_versions
 from alkstore_core._store.records import Records
 from alkstore_core.headers import is_ref

@@ -8,7 +8,7 @@ import contextvars
 import math
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._state.flows.rechecks import CHECK_S
 from alkstore_core._state.flows.resuming import unfinished
 from alkstore_core._store.joined import JoinedStore

@@ -11,7 +11,7 @@ import json
 from operator import methodcaller
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._store.records import new_id, record
 from alkstore_core.support.stored_names import SETS_PART
 

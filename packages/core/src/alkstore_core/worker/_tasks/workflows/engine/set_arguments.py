@@ -15,7 +15,7 @@ import json
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from alkstore_core._attempts.exceptions import Snooze
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
 from alkstore_core.support.stored_names import SETS_PART

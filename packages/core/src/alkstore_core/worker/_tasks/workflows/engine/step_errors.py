@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 from attrs import evolve
 
 from alkstore_core._attempts.decision import describe
+from alkstore_core._job_records import layout
 from alkstore_core._job_records.history import short_error
 from alkstore_core._state import keys
-from alkstore_core._state.flows import layout
 from alkstore_core._state.statistics.failures import KEPT_ERRORS, failure_record
 from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import ERROR_PART, STEP_ATTEMPT_PART

@@ -10,7 +10,7 @@ from collections import defaultdict
 from typing import TYPE_CHECKING
 
 from alkstore_core._attempts.exceptions import Snooze
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._store.records import record
 from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import ORDER_PART, PACED_PART, STALLS_PART, VOID_PART

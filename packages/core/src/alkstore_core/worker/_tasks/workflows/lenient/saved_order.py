@@ -10,7 +10,7 @@ import zlib
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._store.records import record
 from alkstore_core.worker._tasks.workflows.lenient import branches, timeouts
 

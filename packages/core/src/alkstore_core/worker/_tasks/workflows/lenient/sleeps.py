@@ -14,7 +14,7 @@ import math
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
 from alkstore_core.support.stored_names import SLEEP_PART

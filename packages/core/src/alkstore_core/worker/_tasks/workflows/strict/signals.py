@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING
 
-from alkstore_core._state.flows import layout
+from alkstore_core._job_records import layout
 
 if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint

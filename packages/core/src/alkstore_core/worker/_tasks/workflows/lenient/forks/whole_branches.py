@@ -11,9 +11,9 @@ import json
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._attempts.exceptions import Snooze
+from alkstore_core._job_records import layout
 from alkstore_core._job_records.history import short_error
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core._state.flows import layout
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.worker._tasks.workflows.engine import values
 from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import pass_through
