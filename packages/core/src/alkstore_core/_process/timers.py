@@ -29,8 +29,7 @@ class Alarm:
     def ring(self) -> None:
         """End the current wait, or else the next one."""
         self._rung = True
-        if self._bell is not None and not self._bell.done():
-            self._bell.set_result(None)
+        self._wake()
 
     async def wait(self, until: float | None = None) -> None:
         """Wait for `ring`, or until `Store.mark()` reaches `until`."""
@@ -53,7 +52,7 @@ class Alarm:
                 sleeper.result()
         self._rung = False
 
-    def _wake(self, _: asyncio.Task[Any]) -> None:
+    def _wake(self, _: object = None) -> None:
         if self._bell is not None and not self._bell.done():
             self._bell.set_result(None)
 

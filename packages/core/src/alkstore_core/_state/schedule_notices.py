@@ -64,8 +64,7 @@ class Notices(NamedTuple):
         versions = [
             (each.key, each.version) for each in self.readings[: -1 if keep_latest else None]
         ]
-        async for batch in records.batches(versions):
-            await (await records.writer()).discard_records(batch)
+        await records.discard(versions)
 
 
 def _time(reading: StoredRecord) -> int:

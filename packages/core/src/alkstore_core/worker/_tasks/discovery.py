@@ -12,6 +12,8 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Final
 
+from attrs import define, field
+
 from alkstore_core._state.task_names import DAY
 from alkstore_core._store.records import PAGE, channel, record, segment
 from alkstore_core.spi import Fired
@@ -39,23 +41,16 @@ LONGEST_PAUSE_S: Final = 5.0
 """The pause after a slow search is `COST` times as long as the search, up to this many seconds."""
 
 
+@define(eq=False, repr=False)
 class Discovery:
     """Passes a `Route` to `add` for each queue in use that is not yet among the `known` ones."""
 
-    def __init__(
-        self,
-        records: Records,
-        routing: Routing,
-        executor_of: Callable[[Definition], Executor],
-        known: Collection[str],
-        add: Callable[[Route], None],
-    ) -> None:
-        self._records = records
-        self._routing = routing
-        self._executor_of = executor_of
-        self._known = known
-        self._add = add
-        self._unrecorded: list[str] = []
+    _records: Records
+    _routing: Routing
+    _executor_of: Callable[[Definition], Executor]
+    _known: Collection[str]
+    _add: Callable[[Route], None]
+    _unrecorded: list[str] = field(factory=list, init=False)
 
     async def search(self, *, full: bool = True) -> None:
         """Add the routes of the queues that are in use."""

@@ -115,8 +115,7 @@ class CleanUpGate:
     async def _poll(self) -> None:
         records, waiting = self._records, dict(self._waiting)
         search = await find_unstopped(records, (r for e in waiting.values() for r in e.undone))
-        async for batch in records.batches(search.obsolete, 4 * PAGE):
-            await (await records.writer()).discard_records(batch)
+        await records.discard(search.obsolete, 4 * PAGE)
         located, now, ready = await locate_waits(records, waiting), await records.store.now(), []
         for ref, each in waiting.items():
             found = located.get(ref)

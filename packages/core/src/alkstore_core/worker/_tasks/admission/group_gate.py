@@ -24,14 +24,14 @@ if TYPE_CHECKING:
 
 
 async def not_released(
-    records: Records, runs: Sequence[Run], released_ids: ReleasedIds | None = None
+    records: Records, runs: Sequence[Run], released_ids: ReleasedIds
 ) -> dict[Run, Settlement]:
     """Find the claimed jobs that may not start yet because their group has not reached them.
 
     Return a settlement for each, which delays the job and adds it to its group's list of waiting
     jobs. A redriven job, for example, is ready at first and has to wait like this.
     """
-    unknown = [run for run in runs if released_ids is None or not released_ids.take(run.job)]
+    unknown = [run for run in runs if not released_ids.take(run.job)]
     groups = {run: group for run in unknown if (group := layout.group_of(run.job.headers))}
     if not groups:
         return {}

@@ -18,7 +18,7 @@ from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._stores import stores
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable, Sequence
+    from collections.abc import Callable, Collection, Coroutine, Iterable, Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
@@ -80,7 +80,7 @@ class LiveWaits:
         topics, filled = [each.messages for each in points if each.messages], set[str]()
         counts = dict(each.wait[2] for each in points if each.wait[2])
 
-        async def read(records: Records) -> set[str]:
+        async def read(records: Records) -> Collection[str]:
             workflow.remember([each async for each in records.get_many(signals)])
             filled.update(await records.filled_prefixes(topics))
             if counts:
