@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import copy
 import functools
-import zlib
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._codec.quoted_classes import ignoring_quoted
@@ -12,16 +11,11 @@ from alkstore_core.errors import CodecError
 from alkstore_core.worker._tasks.workflows.engine import values
 from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.forks import items
-from alkstore_core.worker._tasks.workflows.engine.forks.calls import join
 from alkstore_core.worker._tasks.workflows.lenient.arguments import fingerprint
-from alkstore_core.worker._tasks.workflows.lenient.forks.moves import LenientReplay
-from alkstore_core.worker._tasks.workflows.lenient.forks.scheduler import LenientScheduler
-from alkstore_core.worker._tasks.workflows.lenient.forks.strands import LenientFork
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Callable, Sequence
 
-    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
     from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
 
 
@@ -49,18 +43,6 @@ async def open_fork(point: LenientCheckpoint, given: Any) -> list[Any]:
     if is_parallel:
         _check_functions(point, given, described, decoded)
     return decoded
-
-
-async def run_fork(
-    point: LenientCheckpoint, functions: Mapping[str, Callable[[], Any]], limit: int | None
-) -> list[Strand]:
-    """Run a fork, and add the order of its turns to that of its caller."""
-    workflow = point.workflow
-    workflow.replay = workflow.replay or LenientReplay(workflow)
-    strands = await join(fork := LenientFork(point, functions, limit), LenientScheduler)
-    for holder in (fork.owner, fork.owner.fork) if fork.owner else (workflow,):
-        holder.order = zlib.crc32(fork.order.to_bytes(4), holder.order)
-    return strands
 
 
 def _check_functions(
