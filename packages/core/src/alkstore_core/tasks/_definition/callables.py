@@ -112,7 +112,7 @@ def _wrapper(function: Any) -> Layer | None:
     code = function if is_function else type(function).__call__
     module = function.__globals__.get("__name__", "") if is_function else type(function).__module__
     if inner is None and module == "asgiref.sync":
-        inner = getattr(function, "awaitable", None)  # Otherwise the source may show it.
+        inner = function.awaitable  # A fallback could change the task's name unnoticed.
     has_star = type(code) is FunctionType and code.__code__.co_flags & inspect.CO_VARARGS
     if inner is None and not has_star:
         return None
