@@ -13,6 +13,7 @@ from cattrs import Converter
 
 from alkstore_core._codec.decoding import build_hooks
 from alkstore_core._codec.fields import class_of, is_choice, is_pydantic_dataclass
+from alkstore_core.support.context_variables import set_to
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -51,8 +52,5 @@ def has_quoted_class(annotation: Any) -> bool:
 
 def ignoring_quoted(compute: Callable[..., T], *args: Any) -> T:
     """Return the digest `compute(*args)` as release 0.6 saves it."""
-    token = ignores_quoted.set(True)
-    try:
+    with set_to(ignores_quoted, value=True):
         return compute(*args)
-    finally:
-        ignores_quoted.reset(token)

@@ -22,6 +22,7 @@ from alkstore_core.django._results import find_task
 from alkstore_core.django._tasks_api import PACKAGE
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import decode_payload
+from alkstore_core.support.context_variables import set_to
 from alkstore_core.support.log_handlers import handlers_of
 from alkstore_core.support.logs import LOOP_LOGGER
 from alkstore_core.tasks._definition.hooks import Hooks
@@ -116,11 +117,8 @@ def logging_death_once() -> Generator[None]:
     the worker's record of the failure.
     """
     logging.getLogger(PACKAGE).addFilter(_divert)
-    token = _DYING.set(True)
-    try:
+    with set_to(_DYING, value=True):
         yield
-    finally:
-        _DYING.reset(token)
 
 
 def _divert(record: logging.LogRecord) -> bool:

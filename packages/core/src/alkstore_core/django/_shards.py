@@ -14,6 +14,7 @@ from alkstore_core.django._settings import is_testing, job_aliases, setting
 from alkstore_core.django._stores import alias_of
 from alkstore_core.django._testing import alias_being_created, is_forbidden
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.context_variables import set_to
 from alkstore_core.support.private_names import is_in_atomic
 from alkstore_core.support.shards import DEFAULT, active_shard, in_shard
 from alkstore_core.tasks._stores.directory import Shards
@@ -34,15 +35,8 @@ def in_chosen_shard(name: str | None) -> Generator[None]:
     `None` means both the main store and no choice. Without this note, an open `atomic` block on a
     shard would override an explicit choice of the main store.
     """
-    token = _is_chosen.set(True)
-    try:
-        with in_shard(name):
-            yield
-    finally:
-        # `reset` raises if a framework enters the block in one `contextvars` context and exits it
-        # in another.
-        with contextlib.suppress(ValueError):
-            _is_chosen.reset(token)
+    with set_to(_is_chosen, value=True), in_shard(name):
+        yield
 
 
 class DjangoShards(Shards):

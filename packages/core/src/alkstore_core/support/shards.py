@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import itertools
 import re
 import sys
@@ -10,8 +9,10 @@ import traceback
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core.support.context_variables import set_to
+
 if TYPE_CHECKING:
-    from collections.abc import Generator
+    from contextlib import AbstractContextManager
 
 MAIN: Final = "main"
 """The name of the main store wherever `None` cannot be written, such as on the command line."""
@@ -38,17 +39,9 @@ def check_shard_name(name: object) -> str:
     return name
 
 
-@contextlib.contextmanager
-def in_shard(name: str | None) -> Generator[None]:
+def in_shard(name: str | None) -> AbstractContextManager[None]:
     """Make a shard the default inside the block, and in any asyncio tasks that the block starts."""
-    token = active_shard.set(name)
-    try:
-        yield
-    finally:
-        # `reset` fails if a framework exits the block in a different context from the one in which
-        # it entered.
-        with contextlib.suppress(ValueError):
-            active_shard.reset(token)
+    return set_to(active_shard, name)
 
 
 def check_caller_keeps_context() -> None:

@@ -22,6 +22,7 @@ from sqlalchemy.orm import SessionTransaction
 
 from alkstore_core import Store, TxHandle
 from alkstore_core.sql import JoinedTx, SqlTxHandle
+from alkstore_core.support.context_variables import set_to
 from alkstore_core.sync import SyncTransaction, SyncTxHandle
 from alkstore_core.testing_support import JoinedStore, OpenTx, async_handle, is_joined
 from alkstore_mem.testing._eager_drain import Failures, owning
@@ -153,11 +154,8 @@ def _wrap(cls: Any, name: str) -> None:
         with contextlib.nullcontext(outer[1]) if outer else owning() as own:
             own.refs += [refs for each in ending for refs in _refs.pop(each, ())]
             due: _Callbacks = outer[0] if outer else {}
-            token = _due.set((due, own))
-            try:
+            with set_to(_due, (due, own)):
                 method(self, *args, **kwargs)
-            finally:
-                _due.reset(token)
             for each in ending:
                 due.update(_callbacks.pop(each, {}))
             if outer is None:
@@ -176,11 +174,8 @@ def _wrap_async(cls: Any) -> None:
         due: _Callbacks = {}
         with contextlib.nullcontext(outer[1]) if (outer := _due.get(None)) else owning() as own:
             own.refs += _refs.pop(self, ())
-            token = _due.set((due, own))
-            try:
+            with set_to(_due, (due, own)):
                 await method(self)
-            finally:
-                _due.reset(token)
             for callback in due.values():
                 await util.greenlet_spawn(callback, own)
             for callback in _callbacks.pop(self, {}).values():

@@ -15,6 +15,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from asyncpg import connect_utils
 
+from alkstore_core.support.context_variables import set_to
+
 if TYPE_CHECKING:
     from collections.abc import Generator
 
@@ -31,13 +33,8 @@ def skipping_unreachable_certificates() -> Generator[None]:
     """Treat unreachable default files as absent, only for connections made in this block."""
     if (unreachable := _unreachable()) and _find is not None:
         connect_utils._dot_postgresql_path = _find_unless_skipped  # noqa: SLF001
-    token = _skipped.set(unreachable)
-    try:
+    with set_to(_skipped, unreachable):
         yield
-    finally:
-        # The garbage collector closes an abandoned coroutine in another context.
-        with contextlib.suppress(ValueError):
-            _skipped.reset(token)
 
 
 def has_root_certificate() -> bool:
