@@ -7,8 +7,7 @@ import sys
 from typing import TYPE_CHECKING
 
 from alkstore_core.cli._render.escaping import EscapingFormatter
-from alkstore_core.support.log_handlers import handlers_of
-from alkstore_core.support.logs import enable_loggers, is_own
+from alkstore_core.support.logs import enable_loggers, handlers_of, is_own
 from alkstore_core.tasks._running.log_fields import JobLogFilter, job_log_fields
 
 if TYPE_CHECKING:

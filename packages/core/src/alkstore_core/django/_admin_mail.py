@@ -11,8 +11,7 @@ from typing import TYPE_CHECKING, Any
 from django.db import connections
 from django.utils.log import AdminEmailHandler
 
-from alkstore_core.support.log_handlers import handlers_of
-from alkstore_core.support.logs import LOOP_LOGGER
+from alkstore_core.support.logs import LOOP_LOGGER, handlers_of
 
 if TYPE_CHECKING:
     import logging

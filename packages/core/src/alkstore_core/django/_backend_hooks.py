@@ -23,8 +23,7 @@ from alkstore_core.django._tasks_api import PACKAGE
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.context_variables import set_to
-from alkstore_core.support.log_handlers import handlers_of
-from alkstore_core.support.logs import LOOP_LOGGER
+from alkstore_core.support.logs import LOOP_LOGGER, handlers_of
 from alkstore_core.tasks._definition.hooks import Hooks
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._running.around import call_plain

@@ -1,4 +1,4 @@
-"""Build the `extra` of log records: a stable event name and structured fields."""
+"""Manage alkstore's loggers, and build a record's `extra`: a stable event name and fields."""
 
 from __future__ import annotations
 
@@ -78,3 +78,13 @@ def source(queue: str) -> dict[str, str]:
     """Return the log field that names a queue, or the outbox that the queue backs."""
     outbox = outbox_behind(queue)
     return {"queue": queue} if outbox is None else {"outbox": outbox}
+
+
+def handlers_of(name: str) -> list[logging.Handler]:
+    """Return the handlers of a logger and of the ancestors that it propagates to."""
+    handlers: list[logging.Handler] = []
+    logger: logging.Logger | None = logging.getLogger(name)
+    while logger is not None:
+        handlers += logger.handlers
+        logger = logger.parent if logger.propagate else None
+    return handlers
