@@ -21,8 +21,12 @@ from alkstore_core._store.records import record
 from alkstore_core.support.stored_names import SETS_PART
 from alkstore_core.tasks._definition.comparing import text_of
 from alkstore_core.tasks._definition.hashes import hash_varies
-from alkstore_core.tasks._definition.nested_sets import replace_sets
-from alkstore_core.tasks._definition.stable_sets import StableSet, in_sorted_order, is_unstable
+from alkstore_core.tasks._definition.stable_sets import (
+    StableSet,
+    in_sorted_order,
+    is_unstable,
+    replace_sets,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
