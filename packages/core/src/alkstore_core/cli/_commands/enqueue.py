@@ -40,8 +40,8 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._short_names import full_names
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.stored_names import OPTIONS_PREFIX
+from alkstore_core.tasks._enqueuing.call_options import check_option_values
 from alkstore_core.tasks._enqueuing.idempotency import enqueue_once
-from alkstore_core.tasks._enqueuing.option_values import check_option_values
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
