@@ -19,6 +19,7 @@ from alkstore_core._codec.fields import (
     fields_of,
     has_fields,
     is_model,
+    is_pydantic,
     is_pydantic_dataclass,
     members_of,
     name_of,
@@ -126,7 +127,7 @@ def _decode_closest(value: dict[str, Any], members: list[Any], converter: Conver
 def _tags(kind: Any) -> list[tuple[str, tuple[str, ...]]]:
     """List the fields that accept only certain strings, with those strings."""
     names = {field.name for field in fields_of(kind) or () if field.init and not field.converter}
-    if not names or is_model(kind) or is_pydantic_dataclass(kind):  # A validator may change a tag.
+    if not names or is_pydantic(kind):  # A validator may change a tag.
         return []
     with contextlib.suppress(NameError):
         return [

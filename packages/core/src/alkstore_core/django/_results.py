@@ -21,7 +21,6 @@ from alkstore_core.django._tasks_api import (
     TaskError,
     new_result,
     normalize_json,
-    set_return_value,
 )
 from alkstore_core.support.stored_names import DJANGO_PART
 
@@ -134,7 +133,7 @@ async def read_state(records: Records, ref: str) -> State | None:
 def to_result(ref: str, state: State, task: Any = None) -> Any:
     """Build Django's `TaskResult` from a result's stored state."""
     call = state["call"]
-    result = new_result(
+    return new_result(
         task=task
         or dataclasses.replace(
             find_task(call["task"]),
@@ -154,9 +153,8 @@ def to_result(ref: str, state: State, task: Any = None) -> Any:
         backend=call["backend"],
         errors=[TaskError(exception_class_path=c, traceback=text) for c, text in state["errors"]],
         worker_ids=list(state["worker_ids"]),
+        return_value=state.get("return_value"),
     )
-    set_return_value(result, state.get("return_value"))
-    return result
 
 
 def _time(seconds: float | None) -> datetime | None:

@@ -51,18 +51,15 @@ _HAS_METADATA: Final = "metadata" in _FIELDS
 _RETURN_VALUE: Final = _FIELDS["_return_value"].name
 
 
-def new_result(status: str, **fields: Any) -> Any:
+def new_result(status: str, return_value: object, **fields: Any) -> Any:
     """Build a `TaskResult`. In django-tasks before 0.12, `SUCCESSFUL` is called `SUCCEEDED`."""
     if status not in _Status.values:
         status = "SUCCEEDED"
     if _HAS_METADATA:  # Only django-tasks 0.11 has this field.
         fields["metadata"] = {}
-    return _TaskResult(status=_Status(status), **fields)
-
-
-def set_return_value(result: Any, value: object) -> None:
-    """Set what `result.return_value` returns."""
-    object.__setattr__(result, _RETURN_VALUE, value)
+    result = _TaskResult(status=_Status(status), **fields)
+    object.__setattr__(result, _RETURN_VALUE, return_value)
+    return result
 
 
 def _save_metadata(*_: object) -> None:

@@ -22,7 +22,7 @@ from alkstore_core._codec.fields import (
     has_fields,
     is_array,
     is_model,
-    is_pydantic_dataclass,
+    is_pydantic,
     pydantic_fields,
     state_of,
 )
@@ -105,7 +105,7 @@ def _defaults_of(kind: Any) -> dict[str, Any]:
             each.name: _default(each.default, getattr(each.default, "factory", None))
             for each in attrs.fields(kind)
         }
-    if is_model(kind) or is_pydantic_dataclass(kind):
+    if is_pydantic(kind):
         fields = pydantic_fields(kind)
     else:
         fields = {each.name: each for each in dataclasses.fields(kind)}

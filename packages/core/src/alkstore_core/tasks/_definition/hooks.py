@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, TypeAlias, TypeVar, cast
 
 from attrs import frozen
 
 from alkstore_core.support.released_names import released_in
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
-
     from alkstore_core.tasks._running.around import Around
     from alkstore_core.values import Job
 
@@ -98,19 +96,6 @@ def checked_functions(option: str, functions: Iterable[F]) -> tuple[F, ...]:
     return found
 
 
-class _HasFunction(Protocol):
-    function: Callable[..., object]
-
-
-class _TaskLike(Protocol):
-    """What `checked_on_dead` needs from a `Task`."""
-
-    _task: _HasFunction
-    _options: Mapping[str, object]
-
-    def __call__(self, dead: DeadJob, /) -> object: ...
-
-
 def checked_on_dead(on_dead: object) -> OnDead | None:
     """Return `on_dead` if it is a valid task, task name or `None`. Otherwise raise `TypeError`."""
     if on_dead is None or (isinstance(on_dead, str) and on_dead):
@@ -118,7 +103,7 @@ def checked_on_dead(on_dead: object) -> OnDead | None:
     # Check by attribute, so that a lazy proxy of a task passes too.
     if not (hasattr(on_dead, "_task") and hasattr(on_dead, "_options")):
         raise TypeError(f"on_dead must be a task or the name of one, not {on_dead!r}")
-    task = cast("_TaskLike", on_dead)
+    task: Any = on_dead
     if unknown := task._options.keys() - _ALERT_OPTIONS:  # noqa: SLF001 - internal to core.
         raise TypeError(
             f"on_dead={on_dead!r} cannot have using({min(unknown)}=...); it can have "
@@ -130,7 +115,7 @@ def checked_on_dead(on_dead: object) -> OnDead | None:
         raise TypeError(
             f"on_dead={on_dead!r} must take one positional parameter, annotated as DeadJob"
         ) from None
-    return task
+    return cast("OnDead", task)
 
 
 def retry_predicate(retry_on: Any) -> Callable[[BaseException], object] | None:
