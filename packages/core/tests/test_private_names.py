@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import inspect
 import threading
 import uuid
 from operator import attrgetter
@@ -22,6 +23,7 @@ from alkstore_core._codec import fields
 from alkstore_core._codec.pydantic_fields import doubtful_classes
 from alkstore_core.django._tenants import JobConnections
 from alkstore_core.django._testing import alias_being_created
+from alkstore_core.support.frames import module_of, waiting_frames
 from alkstore_core.support.shards import check_caller_keeps_context
 from alkstore_core.tasks._definition.hashes import _is_hashed_by_attrs
 from alkstore_core.tasks._running.context import running_job
@@ -225,3 +227,29 @@ def test_the_warning_of_a_dropped_coroutine_is_recognized():
     with dropped_coroutines() as dropped:
         asyncio.sleep(0)
     assert 1 == len(dropped)
+
+
+@pytest.mark.parametrize(
+    ("wait", "module", "name"),
+    [
+        (lambda: asyncio.Queue().get(), "asyncio.queues", "get"),
+        (lambda: asyncio.Semaphore(0).acquire(), "asyncio.locks", "acquire"),
+        (lambda: asyncio.sleep(3600), "asyncio.tasks", "sleep"),
+    ],
+)
+async def test_asyncios_waits_end_in_the_known_frames(wait, module, name):
+    """A task's branches are classified by the module and function in which they wait."""
+    with contextlib.closing(wait()) as coroutine:
+        coroutine.send(None)
+        innermost = waiting_frames(coroutine)[0]
+        assert (module, name) == (module_of(innermost), innermost.f_code.co_name)
+
+
+def test_asyncios_loop_calls_a_task_from_the_known_module():
+    """Stack reports and a workflow's locations end at that frame."""
+
+    async def caller():
+        return module_of(inspect.currentframe().f_back)
+
+    with contextlib.closing(asyncio.SelectorEventLoop()) as loop:
+        assert "asyncio.events" == loop.run_until_complete(caller())
