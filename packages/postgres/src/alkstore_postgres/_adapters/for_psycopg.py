@@ -14,6 +14,8 @@ from sqlalchemy.dialects.postgresql.psycopg import PGDialect_psycopg
 from alkstore_core.sql.joining.adapters import state_of
 from alkstore_core.sql.op import Result
 from alkstore_postgres._adapters.adapter import PostgresAdapter
+from alkstore_postgres._joined_state import first_row
+from alkstore_postgres._ops.queues import insert_as_json
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -70,6 +72,20 @@ class _Psycopg(PostgresAdapter):
             # statement forces one.
             await self.command("SHOW transaction_isolation")
         return await super().prepare(mode, op)
+
+    def commits_alone(self, op: Callable[..., Op[Any]]) -> bool:
+        # It reads no rows, so it is correct at any isolation level.
+        return op is insert_as_json and not self._in_pipeline()
+
+    async def has_rolled_back(self, error: Exception) -> bool:
+        if isinstance(error, (psycopg.errors.QueryCanceled, psycopg.errors.LockNotAvailable)):
+            # Only a session that listens can be cancelled after its commit; see `driver.py`.
+            with contextlib.suppress(psycopg.Error):
+                if await first_row(self, "SELECT pg_listening_channels()") is None:
+                    return True
+        # psycopg raises these itself for an argument that it cannot send.
+        is_unsent = isinstance(error, (psycopg.DataError, UnicodeEncodeError))
+        return is_unsent or await super().has_rolled_back(error)
 
     @property
     def is_idle(self) -> bool:
