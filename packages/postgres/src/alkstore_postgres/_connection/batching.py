@@ -45,6 +45,9 @@ Splitting costs a second commit. That pays off only while a commit takes less ti
 the calls, each of which needs about 20 µs in this process and 10 µs in the server.
 """
 
+QUICK_COMMIT_S: Final = 0.002
+"""A server is quick if it has ever received, committed and answered a write in this time."""
+
 _TIMEOUTS: Final = (TimeoutError, asyncpg.QueryCanceledError, asyncpg.LockNotAvailableError)
 
 
@@ -68,6 +71,12 @@ class Batching(NamedTuple):
     """Whether the calls lock rows, so that one blocked call can time out the shared statement.
 
     After such a timeout, each call that cannot have committed is sent again on its own.
+    """
+
+    holds_slot: bool = False
+    """Whether each caller occupies a worker's slot, so that `LANES` applies only to a quick server.
+
+    On any other, waiting for an earlier statement costs the slots more than a larger batch saves.
     """
 
 
@@ -129,6 +138,7 @@ class Coalescer:
         self._under_way = 0
         self._pace = float("inf")
         """The duration of the latest batch in seconds, divided by the number of calls in flight."""
+        self._is_quick = False
 
     def takes(self, op: Callable[..., Op[Any]]) -> bool:
         """Return whether calls of this operation can be batched."""
@@ -147,7 +157,8 @@ class Coalescer:
         return future
 
     def _open_lane(self, group: _Group) -> None:
-        if group.lanes < LANES and not group.starting:
+        is_unlimited = group.batching.holds_slot and not self._is_quick
+        if (group.lanes < LANES or is_unlimited) and not group.starting:
             group.lanes += 1
             # The new task starts in the event loop's next iteration, and sends all calls made until
             # then. This flag keeps those calls from starting a second task.
@@ -235,17 +246,20 @@ class Coalescer:
         if not calls:
             await lease.give_back()
             return
+        start = time.perf_counter()
         if len(calls) == 1:
             values = [await self._perform(lease, Mode.WRITE, group.op, *calls[0].args)]
         else:
             self._under_way += len(calls)
-            begun, start = self._under_way, time.perf_counter()
+            begun = self._under_way
             try:
                 arguments = [call.args for call in calls]
                 values = await self._perform(lease, Mode.WRITE, group.batching.run, arguments)
             finally:
                 self._pace = (time.perf_counter() - start) / max(begun, self._under_way)
                 self._under_way -= len(calls)
+        # A statement that has changed nothing did not wait for the disk.
+        self._is_quick |= time.perf_counter() - start < QUICK_COMMIT_S and any(values)
         for call, value in zip(calls, values, strict=True):
             if not call.future.done():
                 call.future.set_result(value)

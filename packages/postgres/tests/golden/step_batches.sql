@@ -1,0 +1,4 @@
+-- ADD
+INSERT INTO alkstore.__alkstore_records (key, value, version, expires_at, owner) SELECT given.key, given.value, given.version, CASE WHEN (given.ttl > 9223372036854775807 - (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + given.ttl END AS anon_1, given.owner
+FROM unnest($2::TEXT[], $3::TEXT[], $4::TEXT[], $5::BIGINT[], $6::TEXT[]) AS given(key, value, version, ttl, owner)
+WHERE (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $7::VARCHAR AND (SELECT set_config('lock_timeout', '10ms', true)) IS NOT NULL ON CONFLICT DO NOTHING RETURNING alkstore.__alkstore_records.key;
