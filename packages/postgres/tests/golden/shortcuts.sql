@@ -6,6 +6,20 @@ FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS J
 SELECT CASE WHEN pg_try_advisory_xact_lock(7020103762184334181) THEN CASE WHEN ((SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_1
 FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) IS NOT NULL) THEN 0 END ELSE CAST(CAST(pg_current_xact_id() AS text) AS bigint) END AS anon_1;
 
+-- IN_LINE
+WITH clock AS MATERIALIZED
+(SELECT (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS time),
+job AS
+(INSERT INTO alkstore.__alkstore_jobs (queue, payload, headers, state, priority, run_at, created_at, expires_at, attempts, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s, wait_reason, wait_since, wait_until) VALUES ($6::VARCHAR, $7::BYTEA, $8::VARCHAR, 'delayed', $9::BIGINT, CASE WHEN ($10::BIGINT > 9223372036854775807 - ((SELECT clock.time
+FROM clock))) THEN 9223372036854775807 ELSE ((SELECT clock.time
+FROM clock)) + $10::BIGINT END, (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), CASE WHEN ($12::BIGINT > 9223372036854775807 - (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $12::BIGINT END, 0, $13::BIGINT, $14::BIGINT, $15::BIGINT, $16::BIGINT, $17::VARCHAR, coalesce($18::BIGINT, ((SELECT clock.time
+FROM clock))), CASE WHEN ($10::BIGINT > 9223372036854775807 - ((SELECT clock.time
+FROM clock))) THEN 9223372036854775807 ELSE ((SELECT clock.time
+FROM clock)) + $10::BIGINT END) RETURNING alkstore.__alkstore_jobs.id)
+ INSERT INTO alkstore.__alkstore_records (key, value, version, owner) SELECT $2::VARCHAR || lpad(CAST(job.id AS TEXT), 19, '0') AS anon_2, $3::VARCHAR AS anon_3, $4::VARCHAR AS anon_4, $5::VARCHAR AS anon_5
+FROM job UNION ALL SELECT $19::VARCHAR AS anon_6, $20::VARCHAR AS anon_7, $21::VARCHAR AS anon_8, $22::VARCHAR AS anon_9 RETURNING (SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) AS anon_1;
+
 -- UNIQUE
 WITH added AS
 (INSERT INTO alkstore.__alkstore_records (key, value, version, expires_at, owner) VALUES ($10::VARCHAR, $11::VARCHAR, $12::VARCHAR, ((SELECT coalesce($9::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $13::BIGINT), $14::VARCHAR) ON CONFLICT DO NOTHING RETURNING 1),
@@ -141,17 +155,3 @@ FROM job)) OR (SELECT overwritten.ref
 FROM overwritten) IS NOT NULL) THEN (SELECT CASE WHEN pg_try_advisory_xact_lock(7020103762184334181) THEN CASE WHEN ((SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_5
 FROM (SELECT each.value, each.key FROM json_array_elements(CAST($20::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) IS NOT NULL) THEN 0 END ELSE CAST(CAST(pg_current_xact_id() AS text) AS bigint) END AS anon_15) END AS anon_14
 WHERE set_config('lock_timeout', $21::VARCHAR, true) IS NOT NULL;
-
--- IN_LINE
-WITH clock AS MATERIALIZED
-(SELECT (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS time),
-job AS
-(INSERT INTO alkstore.__alkstore_jobs (queue, payload, headers, state, priority, run_at, created_at, expires_at, attempts, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s, wait_reason, wait_since, wait_until) VALUES ($6::VARCHAR, $7::BYTEA, $8::VARCHAR, 'delayed', $9::BIGINT, CASE WHEN ($10::BIGINT > 9223372036854775807 - ((SELECT clock.time
-FROM clock))) THEN 9223372036854775807 ELSE ((SELECT clock.time
-FROM clock)) + $10::BIGINT END, (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), CASE WHEN ($12::BIGINT > 9223372036854775807 - (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $12::BIGINT END, 0, $13::BIGINT, $14::BIGINT, $15::BIGINT, $16::BIGINT, $17::VARCHAR, coalesce($18::BIGINT, ((SELECT clock.time
-FROM clock))), CASE WHEN ($10::BIGINT > 9223372036854775807 - ((SELECT clock.time
-FROM clock))) THEN 9223372036854775807 ELSE ((SELECT clock.time
-FROM clock)) + $10::BIGINT END) RETURNING alkstore.__alkstore_jobs.id)
- INSERT INTO alkstore.__alkstore_records (key, value, version, owner) SELECT $2::VARCHAR || lpad(CAST(job.id AS TEXT), 19, '0') AS anon_2, $3::VARCHAR AS anon_3, $4::VARCHAR AS anon_4, $5::VARCHAR AS anon_5
-FROM job UNION ALL SELECT $19::VARCHAR AS anon_6, $20::VARCHAR AS anon_7, $21::VARCHAR AS anon_8, $22::VARCHAR AS anon_9 RETURNING (SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) AS anon_1;
