@@ -25,8 +25,12 @@ def baseline(commit: str = BASELINE) -> Iterator[Path]:
         yield Path(folder)
 
 
+def environment(source: Path) -> dict[str, str]:
+    """Return the environment of a process that imports the packages under `source`."""
+    return os.environ | {"PYTHONPATH": os.pathsep.join(map(str, source.glob("packages/*/src")))}
+
+
 def run_module(source: Path, module: str, *arguments: object) -> Any:
     """Run a module in a new process with the packages under `source`. Return its JSON output."""
-    env = os.environ | {"PYTHONPATH": os.pathsep.join(map(str, source.glob("packages/*/src")))}
     command = [sys.executable, "-m", f"benchmarks.{module}", *map(str, arguments)]
-    return json.loads(subprocess.check_output(command, cwd=ROOT, env=env))
+    return json.loads(subprocess.check_output(command, cwd=ROOT, env=environment(source)))
