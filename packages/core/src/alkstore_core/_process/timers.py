@@ -29,7 +29,8 @@ class Alarm:
     def ring(self) -> None:
         """End the current wait, or else the next one."""
         self._rung = True
-        self._wake()
+        if self._bell is not None and not self._bell.done():
+            self._bell.set_result(None)
 
     async def wait(self, until: float | None = None) -> None:
         """Wait for `ring`, or until `Store.mark()` reaches `until`."""
@@ -52,7 +53,7 @@ class Alarm:
                 sleeper.result()
         self._rung = False
 
-    def _wake(self, _: object = None) -> None:
+    def _wake(self, _: asyncio.Task[Any]) -> None:
         if self._bell is not None and not self._bell.done():
             self._bell.set_result(None)
 

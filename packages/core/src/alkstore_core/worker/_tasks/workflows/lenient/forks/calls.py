@@ -1,4 +1,4 @@
-"""Open and run the forks of an `App.task`, whose later runs use the saved items."""
+"""Open the forks of an `App.task`, whose later runs use the saved items."""
 
 from __future__ import annotations
 
