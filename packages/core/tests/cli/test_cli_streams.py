@@ -21,7 +21,7 @@ def consumers(store, monkeypatch):
 
     monkeypatch.setattr(commands, "opened", opened)
     monkeypatch.setattr(streams, "opened", opened)
-    return lambda name: commands._list("", name, as_json=True)
+    return lambda name: commands.consumers.callback.__wrapped__(name, "", as_json=True)
 
 
 @pytest.mark.parametrize("name", ["s", None])

@@ -17,6 +17,7 @@ from alkstore_core import (
     Closed,
     CodecError,
     DatabaseError,
+    InvalidArgument,
     InvalidName,
     InvalidSpec,
     PayloadTooLarge,
@@ -25,7 +26,7 @@ from alkstore_core import (
 from alkstore_core.cli._render.escaping import safe
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Generator
     from typing import TextIO
 
 OK: Final = 0
@@ -63,6 +64,15 @@ class NotInstalled(click.ClickException):
     """An optional dependency is missing. The message says how to install it."""
 
     exit_code = USAGE
+
+
+@contextlib.contextmanager
+def invalid_argument_as(kind: type[click.ClickException]) -> Generator[None]:
+    """Convert `InvalidArgument`, which would exit with the status of a database failure."""
+    try:
+        yield
+    except InvalidArgument as error:
+        raise kind(str(error)) from None
 
 
 def say(text: str) -> None:

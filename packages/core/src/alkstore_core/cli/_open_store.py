@@ -7,7 +7,7 @@ import contextlib
 import re
 import sqlite3
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Self, TypeVar
+from typing import TYPE_CHECKING, Self
 from urllib.parse import unquote
 
 import click
@@ -22,9 +22,7 @@ from alkstore_core.support.platforms import sqlite_uri
 from alkstore_core.support.urls import SecretUrl, is_connection_string, public_parts, shown_url
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Coroutine
-
-T = TypeVar("T")
+    from collections.abc import AsyncGenerator
 
 
 class AppStore(str):  # noqa: SLOT000 - a subclass of str cannot have a slot.
@@ -39,11 +37,6 @@ class AppStore(str):  # noqa: SLOT000 - a subclass of str cannot have a slot.
         self = super().__new__(cls, f"the App's {type(store).__name__}")
         self.store = store
         return self
-
-
-def run(work: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine in a new event loop."""
-    return asyncio.run(work)
 
 
 @contextlib.asynccontextmanager

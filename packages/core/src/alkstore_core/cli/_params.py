@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import math
 from collections import Counter
@@ -206,7 +207,10 @@ class Header(PairParam):
 
 
 def url_option(command: F) -> F:
-    """Add `--url`, `--app` and `--shard`, and pass the database that they select as `url`."""
+    """Add `--url`, `--app` and `--shard`, and pass the database that they select as `url`.
+
+    An `async` command runs in a new event loop.
+    """
 
     @functools.wraps(command)
     def with_url(*args: Any, **options: Any) -> Any:
@@ -214,7 +218,8 @@ def url_option(command: F) -> F:
         given = typed_options(ctx)
         ids = ctx.meta.get(JOB_IDS, ())
         ctx.meta[TARGET] = choose(given.get("url"), given.get("app"), given.get("shard"), ids)
-        return command(*args, url=ctx.meta[TARGET].url, **options)
+        result = command(*args, url=ctx.meta[TARGET].url, **options)
+        return asyncio.run(result) if asyncio.iscoroutine(result) else result
 
     return database_options(cast("F", with_url))
 
@@ -262,27 +267,6 @@ def worker_url_option(command: F) -> F:
     )(command)
 
 
-def json_option(command: F) -> F:
-    """Add the `--json` flag."""
-    return click.option("as_json", "--json", is_flag=True, help="Print JSON.")(command)
-
-
-def outbox_option(command: F) -> F:
-    """Add the `--outbox` flag."""
-    return click.option("--outbox", is_flag=True, help="Treat the name as an outbox.")(command)
-
-
-def exact_option(command: F) -> F:
-    """Add the `--exact` flag."""
-    text = "Use QUEUE as it is, even if it is short for a task's name."
-    return click.option("--exact", is_flag=True, help=text)(command)
-
-
-def yes_option(command: F) -> F:
-    """Add the `--yes` flag."""
-    return click.option("--yes", is_flag=True, help="Do not ask for confirmation.")(command)
-
-
 def _once_each(
     ctx: click.Context, param: click.Parameter, headers: Sequence[tuple[str, str]]
 ) -> Sequence[tuple[str, str]]:
@@ -295,14 +279,18 @@ def _once_each(
     return headers
 
 
-def header_option(command: F) -> F:
-    """Add the repeatable `--header` option."""
-    return click.option(
-        "headers",
-        "--header",
-        type=Header(),
-        multiple=True,
-        callback=_once_each,
-        metavar="NAME=VALUE",
-        help="Add a header. Can be repeated with different names.",
-    )(command)
+json_option: Final = click.option("as_json", "--json", is_flag=True, help="Print JSON.")
+outbox_option: Final = click.option("--outbox", is_flag=True, help="Treat the name as an outbox.")
+exact_option: Final = click.option(
+    "--exact", is_flag=True, help="Use QUEUE as it is, even if it is short for a task's name."
+)
+yes_option: Final = click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
+header_option: Final = click.option(
+    "headers",
+    "--header",
+    type=Header(),
+    multiple=True,
+    callback=_once_each,
+    metavar="NAME=VALUE",
+    help="Add a header. Can be repeated with different names.",
+)

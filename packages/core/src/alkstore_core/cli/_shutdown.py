@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core import StopToken
 from alkstore_core._process.os_signals import StopRequests, on_signals
-from alkstore_core.cli._open_store import run
 from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
@@ -34,7 +33,7 @@ def run_until_stopped(work: Callable[[StopToken], Coroutine[Any, Any, None]]) ->
         stop.stop()
 
     with on_signals(on_signal):
-        run(_race(work(stop), stop))
+        asyncio.run(_race(work(stop), stop))
         requests.wait_for_duplicate()
 
 

@@ -5,8 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core.cli._errors import Refused, say
-from alkstore_core.errors import InvalidArgument
+from alkstore_core.cli._errors import Refused, invalid_argument_as, say
 from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.fleet._short_names import candidates, ending_in, full_names, is_served, only
 
@@ -53,10 +52,8 @@ def choose_task(short: str, tasks: Collection[str]) -> str:
 
 
 def _only(short: str, found: list[str]) -> str:
-    try:
+    with invalid_argument_as(Refused):
         name = only(short, found)
-    except InvalidArgument as error:
-        raise Refused(str(error)) from None
     if found:
         say(f"using task {name!r}")
     return name

@@ -63,3 +63,7 @@ class OnPostgres:
             return CliRunner().invoke(root, arguments, env=environment, prog_name="alkstore")
 
         return run
+
+
+# Import every subcommand now. One that is first imported during a test would keep its patches.
+list(root.commands.values())

@@ -9,7 +9,6 @@ from cli_rig import fill
 from click.testing import CliRunner
 
 from alkstore_core import App
-from alkstore_core.cli import _target
 from alkstore_core.cli._job_ids import job_id
 from alkstore_core.cli._params import Moment, PastMoment
 from alkstore_core.cli._root import root
@@ -33,7 +32,7 @@ def test_a_ref_in_capitals_selects_its_shard(tmp_path, monkeypatch, spell):
     with app.use_shard("Eu-1"):
         ref = task.enqueue_sync().id
     app.close_sync()
-    monkeypatch.setattr(_target, "load", lambda _: app)
+    monkeypatch.setattr("alkstore_core._supervisor.application.load", lambda _: app)
 
     done = CliRunner().invoke(root, ["jobs", "t", "--id", spell(ref), "--app=shop:app", "--json"])
 

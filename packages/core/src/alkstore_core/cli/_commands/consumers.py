@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeVar
 
 import attrs
 import click
 
-from alkstore_core import InvalidArgument
-from alkstore_core.cli._errors import Refused, say
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._errors import Refused, invalid_argument_as, say
+from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import OFFSET, PastMoment, json_option, url_option, yes_option
 from alkstore_core.cli._prompts import ask, mention_absence
 from alkstore_core.cli._render.escaping import indented, shown
@@ -22,10 +22,11 @@ from alkstore_core.fleet._actions import stream_plans as plans
 from alkstore_core.fleet._checks.streams import operands
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Sequence
+    from collections.abc import AsyncGenerator, Callable, Sequence
 
     from rich.text import Text
 
+    from alkstore_core import Store
     from alkstore_core.cli._params import Cutoff
     from alkstore_core.fleet import ConsumerDetails
 
@@ -43,27 +44,45 @@ def _names(command: F) -> F:
 @click.argument("name", metavar="[STREAM]", required=False)
 @json_option
 @url_option
-def consumers(name: str | None, url: str | None, *, as_json: bool) -> None:
+async def consumers(name: str | None, url: str | None, *, as_json: bool) -> None:
     """Show each consumer's state and lag, and the error that blocks it."""
-    run(_list(url, name, as_json=as_json))
+    async with opened(url) as store:
+        found, now = await Fleet(store).consumers(name), await store.now()
+        absent = name and not found and await mention_absence(store, "stream", name)
+    if as_json:
+        emit({"consumers": [attrs.asdict(each) for each in found]})
+    elif found:
+        show(_sheet(found, now))
+        for each in found:
+            _print_failure(each, now)
+    elif not absent:
+        click.echo("no consumer has saved an offset", err=True)
 
 
 @click.command(short_help="Pause a consumer.")
 @_names
 @json_option
 @url_option
-def pause(stream: str, consumer: str, url: str | None, *, as_json: bool) -> None:
+async def pause(stream: str, consumer: str, url: str | None, *, as_json: bool) -> None:
     """Ask CONSUMER to stop after its current event. The pause survives restarts."""
-    _act(_pause(url, stream, consumer, as_json=as_json))
+    async with _opened(url) as store:
+        changed = await Fleet(store).pause_consumer(stream, consumer)
+        if (await plans.find_consumer(store, stream, consumer)).state == "unknown":
+            say("no worker has reported on this consumer, and your own loops ignore a pause")
+    text = "pauses after its current event" if changed else "was already paused"
+    _report(stream, consumer, text, {"paused": True, "changed": changed}, as_json=as_json)
 
 
 @click.command(short_help="Resume a paused or stopped consumer.")
 @_names
 @json_option
 @url_option
-def resume(stream: str, consumer: str, url: str | None, *, as_json: bool) -> None:
+async def resume(stream: str, consumer: str, url: str | None, *, as_json: bool) -> None:
     """End the pause of CONSUMER. If it has stopped at an event, it tries that event again."""
-    _act(_resume(url, stream, consumer, as_json=as_json))
+    async with _opened(url) as store:
+        changed = await Fleet(store).resume_consumer(stream, consumer)
+    text = "is resumed" if changed else "was neither paused nor stopped"
+    _report(stream, consumer, text, {"paused": False, "changed": changed}, as_json=as_json)
 
 
 @click.command(short_help="Skip the event that blocks a consumer.")
@@ -72,14 +91,19 @@ def resume(stream: str, consumer: str, url: str | None, *, as_json: bool) -> Non
 @yes_option
 @json_option
 @url_option
-def skip(
+async def skip(
     stream: str, consumer: str, offset: int, url: str | None, *, yes: bool, as_json: bool
 ) -> None:
     """Make CONSUMER skip the event at OFFSET, which must be the one that blocks it.
 
     `stream consumers` shows that offset. Repeating the command skips no second event.
     """
-    _act(_skip(url, stream, consumer, offset, yes=yes, as_json=as_json))
+    async with _opened(url) as store:
+        if (question := await plans.skip_question(store, stream, consumer, offset)) is not None:
+            ask(shown(question), yes=yes)
+        skipped = question is not None and await Fleet(store).skip_event(stream, consumer, offset)
+    text = f"{'skips' if skipped else 'is already past'} the event at offset {offset}"
+    _report(stream, consumer, text, {"offset": offset, "skipped": int(skipped)}, as_json=as_json)
 
 
 @click.command(short_help="Move a consumer forwards or backwards.")
@@ -93,7 +117,7 @@ def skip(
 @yes_option
 @json_option
 @url_option
-def move(
+async def move(
     stream: str,
     consumer: str,
     url: str | None,
@@ -112,7 +136,20 @@ def move(
     ]
     if len(targets := [each for each in given if each is not None]) != 1:
         raise click.UsageError("pass one of --start, --end, --offset OFFSET and --since TIME")
-    _act(_move(url, stream, consumer, targets[0], yes=yes, as_json=as_json))
+    (to,) = targets
+    async with _opened(url) as store:
+        target = to if isinstance(to, (str, int)) else to.as_datetime(await store.now())
+        if warning := await plans.future_warning(store, target):
+            say(warning)
+        plan, question = await plans.plan_move(store, stream, consumer, target, PAUSE_WAIT_S)
+        ask(shown(question), yes=yes)
+        done = await Fleet(store).move_consumer(
+            stream, consumer, plan.offset, previous=plan.previous
+        )
+        if (await plans.find_consumer(store, stream, consumer)).paused_at is not None:
+            say(f"it is still paused: {suggested(f'stream resume {operands(stream, consumer)}')}")
+    text = f"is at offset {done.offset}, and will {plans.move_effect(done)}"
+    _report(stream, consumer, text, attrs.asdict(done), as_json=as_json)
 
 
 @click.command(short_help="Remove a retired consumer.")
@@ -120,34 +157,23 @@ def move(
 @yes_option
 @json_option
 @url_option
-def remove(stream: str, consumer: str, url: str | None, *, yes: bool, as_json: bool) -> None:
+async def remove(stream: str, consumer: str, url: str | None, *, yes: bool, as_json: bool) -> None:
     """Delete the offset of CONSUMER, so that it no longer holds back trimming."""
-    _act(_remove(url, stream, consumer, yes=yes, as_json=as_json))
+    async with _opened(url) as store:
+        ask(shown(await plans.removal_question(store, stream, consumer)), yes=yes)
+        removed = await Fleet(store).remove_consumer(stream, consumer)
+    _report(stream, consumer, "is removed", {"removed": removed}, as_json=as_json)
 
 
 COMMANDS: Final = (consumers, move, pause, remove, resume, skip)
 
 
-def _act(action: Coroutine[Any, Any, None]) -> None:
-    """Run an action, and report its rejection as such and not as a database error."""
-    try:
-        run(action)
-    except InvalidArgument as error:
-        raise Refused(str(error)) from None
-
-
-async def _list(url: str | None, name: str | None, *, as_json: bool) -> None:
-    async with opened(url) as store:
-        found, now = await Fleet(store).consumers(name), await store.now()
-        absent = name and not found and await mention_absence(store, "stream", name)
-    if as_json:
-        emit({"consumers": [attrs.asdict(each) for each in found]})
-    elif found:
-        show(_sheet(found, now))
-        for each in found:
-            _print_failure(each, now)
-    elif not absent:
-        click.echo("no consumer has saved an offset", err=True)
+@contextlib.asynccontextmanager
+async def _opened(url: str | None) -> AsyncGenerator[Store]:
+    """Open the store for an action, which is refused if the consumer's state does not allow it."""
+    with invalid_argument_as(Refused):
+        async with opened(url) as store:
+            yield store
 
 
 def _sheet(found: Sequence[ConsumerDetails], now: int) -> Sheet:
@@ -184,62 +210,6 @@ def _print_failure(consumer: ConsumerDetails, now: int) -> None:
         command = f"stream skip {operands(consumer.stream, consumer.name)} {failure.offset}"
         click.echo(f"\n{shown(heading)}\n{indented(failure.traceback.rstrip())}")
         click.echo(f"To skip it: {shown(suggested(command))}")
-
-
-async def _pause(url: str | None, stream: str, name: str, *, as_json: bool) -> None:
-    async with opened(url) as store:
-        changed = await Fleet(store).pause_consumer(stream, name)
-        if (await plans.find_consumer(store, stream, name)).state == "unknown":
-            say("no worker has reported on this consumer, and your own loops ignore a pause")
-    text = "pauses after its current event" if changed else "was already paused"
-    _report(stream, name, text, {"paused": True, "changed": changed}, as_json=as_json)
-
-
-async def _resume(url: str | None, stream: str, name: str, *, as_json: bool) -> None:
-    async with opened(url) as store:
-        changed = await Fleet(store).resume_consumer(stream, name)
-    text = "is resumed" if changed else "was neither paused nor stopped"
-    _report(stream, name, text, {"paused": False, "changed": changed}, as_json=as_json)
-
-
-async def _skip(
-    url: str | None, stream: str, name: str, offset: int, *, yes: bool, as_json: bool
-) -> None:
-    async with opened(url) as store:
-        if (question := await plans.skip_question(store, stream, name, offset)) is not None:
-            ask(shown(question), yes=yes)
-        skipped = question is not None and await Fleet(store).skip_event(stream, name, offset)
-    text = f"{'skips' if skipped else 'is already past'} the event at offset {offset}"
-    _report(stream, name, text, {"offset": offset, "skipped": int(skipped)}, as_json=as_json)
-
-
-async def _move(
-    url: str | None,
-    stream: str,
-    name: str,
-    to: Literal["start", "end"] | int | Cutoff,
-    *,
-    yes: bool,
-    as_json: bool,
-) -> None:
-    async with opened(url) as store:
-        target = to if isinstance(to, (str, int)) else to.as_datetime(await store.now())
-        if warning := await plans.future_warning(store, target):
-            say(warning)
-        plan, question = await plans.plan_move(store, stream, name, target, PAUSE_WAIT_S)
-        ask(shown(question), yes=yes)
-        done = await Fleet(store).move_consumer(stream, name, plan.offset, previous=plan.previous)
-        if (await plans.find_consumer(store, stream, name)).paused_at is not None:
-            say(f"it is still paused: {suggested(f'stream resume {operands(stream, name)}')}")
-    text = f"is at offset {done.offset}, and will {plans.move_effect(done)}"
-    _report(stream, name, text, attrs.asdict(done), as_json=as_json)
-
-
-async def _remove(url: str | None, stream: str, name: str, *, yes: bool, as_json: bool) -> None:
-    async with opened(url) as store:
-        ask(shown(await plans.removal_question(store, stream, name)), yes=yes)
-        removed = await Fleet(store).remove_consumer(stream, name)
-    _report(stream, name, "is removed", {"removed": removed}, as_json=as_json)
 
 
 def _report(stream: str, name: str, text: str, fields: dict[str, Any], *, as_json: bool) -> None:

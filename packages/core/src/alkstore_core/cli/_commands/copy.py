@@ -23,7 +23,7 @@ from rich.text import Text
 from alkstore_core import Closed, DatabaseError, copy_store
 from alkstore_core.cli._commands.copy_map import atomic_file
 from alkstore_core.cli._errors import NotWritten, say
-from alkstore_core.cli._open_store import file_of, opened, run
+from alkstore_core.cli._open_store import file_of, opened
 from alkstore_core.cli._params import Integer, json_option
 from alkstore_core.cli._render.numbers import count
 from alkstore_core.cli._render.output import emit, new_console, show
@@ -66,7 +66,7 @@ def copy(source: str, target: str, map_file: Path | None, batch: int, *, as_json
     unfinished copy of SRC. Stop all processes that use either store first. To resume an
     interrupted copy, run the same command again. A refused copy exits with status 1.
     """
-    report = run(_copy(_url(source), _url(target), map_file, batch))
+    report = asyncio.run(_copy(_url(source), _url(target), map_file, batch))
     if as_json:
         emit({**attrs.asdict(report), "digests": dict(report.digests)})
     else:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import TYPE_CHECKING
 
 import click
@@ -14,7 +15,7 @@ from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_key
-from alkstore_core.cli._open_store import opened, run, selected
+from alkstore_core.cli._open_store import opened, selected
 from alkstore_core.cli._params import (
     LIMIT,
     OFFSET,
@@ -27,7 +28,7 @@ from alkstore_core.cli._params import (
 )
 from alkstore_core.cli._prompts import ask, mention_absence, mention_failures
 from alkstore_core.cli._render.numbers import iso_time, some
-from alkstore_core.cli._render.output import emit
+from alkstore_core.cli._render.output import report
 from alkstore_core.cli._render.progress import apply_with_progress
 from alkstore_core.fleet import Fleet, JobFilter
 from alkstore_core.fleet._actions.dead_messages import count_purged_messages, messages_note
@@ -67,7 +68,7 @@ def list_(
     queue: str, url: str | None, limit: int, after: int, *, outbox: bool, as_json: bool
 ) -> None:
     """List the dead jobs of QUEUE by id, with their last errors."""
-    run(show_page(url, queue, "dead", limit, after, outbox=outbox, as_json=as_json))
+    asyncio.run(show_page(url, queue, "dead", limit, after, outbox=outbox, as_json=as_json))
 
 
 @dead.command(name="show")
@@ -81,7 +82,7 @@ def show_(queue: str, number: int | str, url: str | None, *, outbox: bool, as_js
 
     ID is the job's number or a task's ref.id.
     """
-    run(show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=True))
+    asyncio.run(show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=True))
 
 
 @dead.command(short_help="Enqueue dead jobs again.")
@@ -91,7 +92,7 @@ def show_(queue: str, number: int | str, url: str | None, *, outbox: bool, as_js
 @outbox_option
 @json_option
 @url_option
-def redrive(
+async def redrive(
     queue: str,
     numbers: Sequence[int | str],
     url: str | None,
@@ -108,7 +109,28 @@ def redrive(
     """
     if every == bool(numbers):
         raise click.UsageError("pass either job ids or --all")
-    run(_redrive(url, queue, numbers, outbox=outbox, as_json=as_json))
+    missing = []
+    done = 0
+    async with opened(url) as store:
+        jobs = await selected(store, queue, outbox=outbox, exact=not numbers)
+        name = queue if outbox else jobs.name
+        keys = [await job_key(store, jobs, each) for each in numbers]
+        async for number, new in _redriven_in(store, jobs, keys):
+            if new is None:
+                # The job is not dead. With --all, another process has just redriven or deleted it,
+                # which is fine. For an id that the user typed, it is an error.
+                missing += [number] if keys else []
+                continue
+            done += 1
+            report(f"{number} → {new}", {"id": number, "new_id": new}, as_json=as_json)
+        if not numbers:
+            await mention_failures(store, name)
+        if not done:
+            await mention_absence(store, "outbox" if outbox else "queue", name)
+    if missing:
+        raise Refused(f"{name!r} has no dead job {', '.join(map(str, missing))}")
+    if not done:
+        say(f"{name!r} has no dead job")
 
 
 @dead.command()
@@ -118,7 +140,7 @@ def redrive(
 @yes_option
 @json_option
 @url_option
-def delete(
+async def delete(
     queue: str,
     numbers: Sequence[int | str],
     url: str | None,
@@ -132,13 +154,30 @@ def delete(
     ID is the job's number or a task's ref.id. If one names no dead job, nothing is deleted. To
     choose jobs by their error or arguments, use `alkstore search --delete-dead`.
     """
-    run(_delete(url, queue, numbers, outbox=outbox, yes=yes, as_json=as_json))
+    async with opened(url) as store:
+        jobs, picks = await selected(store, queue, outbox=outbox), []
+        name = queue if outbox else jobs.name
+        for each in numbers:
+            number, kept = await job_key(store, jobs, each)
+            if (job := await dead_job(store, await jobs.locate(number), number, kept)) is None:
+                await mention_absence(store, "outbox" if outbox else "queue", name)
+                raise Refused(f"{name!r} has no dead job {each}, so nothing was deleted")
+            picks.append(Pick.of(job))
+        plan = await Plan.read(Fleet(store), "delete_dead", JobFilter(), picks=picks)
+        if plan.unread:
+            say(messages_note(plan.unread))
+        ask(f"Permanently delete {some(plan.count, 'dead job')} of {name!r}?", yes=yes)
+        deleted = (await apply_with_progress(plan)).done
+    report(f"{some(deleted, 'dead job')} deleted", {"deleted": deleted}, as_json=as_json)
+    if skipped := len(set(picks)) - deleted:
+        raise Refused(f"{some(skipped, 'job')} had been redriven or deleted meanwhile")
 
 
 @dead.command()
 @click.argument("queue")
 @click.option(
     "--before",
+    "cutoff",
     type=PastMoment(),
     metavar="TIME",
     help="Delete only jobs that died before this time. 7d means seven days ago.",
@@ -147,41 +186,27 @@ def delete(
 @yes_option
 @json_option
 @url_option
-def purge(
-    queue: str, url: str | None, before: Cutoff | None, *, outbox: bool, yes: bool, as_json: bool
+async def purge(
+    queue: str, url: str | None, cutoff: Cutoff | None, *, outbox: bool, yes: bool, as_json: bool
 ) -> None:
     """Delete dead jobs permanently."""
-    run(_purge(url, queue, before, outbox=outbox, yes=yes, as_json=as_json))
-
-
-async def _redrive(
-    url: str | None, name: str, given: Sequence[int | str], *, outbox: bool, as_json: bool
-) -> None:
-    missing = []
-    done = 0
     async with opened(url) as store:
-        jobs = await selected(store, name, outbox=outbox, exact=not given)
-        name = name if outbox else jobs.name
-        numbers = [await job_key(store, jobs, each) for each in given]
-        async for number, new in _redriven_in(store, jobs, numbers):
-            if new is None:
-                # The job is not dead. With --all, another process has just redriven or deleted it,
-                # which is fine. For an id that the user typed, it is an error.
-                missing += [number] if numbers else []
-                continue
-            done += 1
-            if as_json:
-                emit({"id": number, "new_id": new})
-            else:
-                click.echo(f"{number} → {new}")
-        if not given:
-            await mention_failures(store, name)
-        if not done:
-            await mention_absence(store, "outbox" if outbox else "queue", name)
-    if missing:
-        raise Refused(f"{name!r} has no dead job {', '.join(map(str, missing))}")
-    if not done:
-        say(f"{name!r} has no dead job")
+        now = await store.now()
+        before = None if cutoff is None else cutoff.at(now)
+        if before is not None and before > now:
+            raise click.UsageError(f"--before {iso_time(before)} is in the future")
+        source = await _certain(await selected(store, queue, outbox=outbox, exact=True))
+        dead_now = (await source.stats()).dead
+        purged = 0
+        if dead_now:
+            await mention_failures(store, queue, dead_now)
+            if unread := await count_purged_messages(source, before):
+                say(messages_note(unread))
+            ask(_question(queue, dead_now, before), yes=yes)
+            purged = await source.purge_dead(before)
+        else:
+            await mention_absence(store, "outbox" if outbox else "queue", queue)
+    report(f"{some(purged, 'dead job')} deleted", {"purged": purged}, as_json=as_json)
 
 
 async def _redriven_in(
@@ -238,62 +263,6 @@ async def redriven(store: Store, source: JobSource) -> AsyncGenerator[tuple[int,
             end = new if end is None else end
             yield job.id, new
         last = page[-1].id
-
-
-async def _delete(
-    url: str | None,
-    name: str,
-    given: Sequence[int | str],
-    *,
-    outbox: bool,
-    yes: bool,
-    as_json: bool,
-) -> None:
-    async with opened(url) as store:
-        jobs, picks = await selected(store, name, outbox=outbox), []
-        name = name if outbox else jobs.name
-        for each in given:
-            number, kept = await job_key(store, jobs, each)
-            if (job := await dead_job(store, await jobs.locate(number), number, kept)) is None:
-                await mention_absence(store, "outbox" if outbox else "queue", name)
-                raise Refused(f"{name!r} has no dead job {each}, so nothing was deleted")
-            picks.append(Pick.of(job))
-        plan = await Plan.read(Fleet(store), "delete_dead", JobFilter(), picks=picks)
-        if plan.unread:
-            say(messages_note(plan.unread))
-        ask(f"Permanently delete {some(plan.count, 'dead job')} of {name!r}?", yes=yes)
-        deleted = (await apply_with_progress(plan)).done
-    if as_json:
-        emit({"deleted": deleted})
-    else:
-        click.echo(f"{some(deleted, 'dead job')} deleted")
-    if skipped := len(set(picks)) - deleted:
-        raise Refused(f"{some(skipped, 'job')} had been redriven or deleted meanwhile")
-
-
-async def _purge(
-    url: str | None, name: str, cutoff: Cutoff | None, *, outbox: bool, yes: bool, as_json: bool
-) -> None:
-    async with opened(url) as store:
-        now = await store.now()
-        before = None if cutoff is None else cutoff.at(now)
-        if before is not None and before > now:
-            raise click.UsageError(f"--before {iso_time(before)} is in the future")
-        source = await _certain(await selected(store, name, outbox=outbox, exact=True))
-        dead_now = (await source.stats()).dead
-        purged = 0
-        if dead_now:
-            await mention_failures(store, name, dead_now)
-            if unread := await count_purged_messages(source, before):
-                say(messages_note(unread))
-            ask(_question(name, dead_now, before), yes=yes)
-            purged = await source.purge_dead(before)
-        else:
-            await mention_absence(store, "outbox" if outbox else "queue", name)
-    if as_json:
-        emit({"purged": purged})
-    else:
-        click.echo(f"{some(purged, 'dead job')} deleted")
 
 
 def _question(name: str, number: int, before: int | None) -> str:

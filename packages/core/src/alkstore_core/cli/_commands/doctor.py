@@ -12,7 +12,7 @@ from alkstore_core import DatabaseError, __version__
 from alkstore_core.cli._commands.doctor_checks import Bounds, Result, examine
 from alkstore_core.cli._commands.doctor_ignore import Exclusion
 from alkstore_core.cli._errors import DATABASE, OK, REFUSED, NoDatabase, say
-from alkstore_core.cli._open_store import opened, probe, run
+from alkstore_core.cli._open_store import opened, probe
 from alkstore_core.cli._params import OFFSET, Seconds, json_option, url_option
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._render.findings import FindingLines
@@ -69,7 +69,7 @@ def doctor(
     and schedules. Exits with 1 if it finds an error, and with 3 if it cannot open the database.
     """
     mention_shards()
-    results = run(_examine(url, Bounds(max_age=max_age, max_lag=max_lag)))
+    results = asyncio.run(_examine(url, Bounds(max_age=max_age, max_lag=max_lag)))
     ignored = {each for each in results if any(option.covers(each) for option in ignore)}
     if as_json:
         fields = [_fields(each, is_ignored=each in ignored) for each in results]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import itertools
 import json
 import shlex
@@ -18,7 +19,7 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records, segment
 from alkstore_core.cli._errors import INPUT_ERRORS, say
 from alkstore_core.cli._input import stdin_payload, stdin_payloads
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import (
     I64,
     LIMIT,
@@ -32,7 +33,7 @@ from alkstore_core.cli._params import (
     url_option,
 )
 from alkstore_core.cli._render.escaping import safe, shown
-from alkstore_core.cli._render.output import emit
+from alkstore_core.cli._render.output import report
 from alkstore_core.cli._shutdown import interrupted_at_once
 from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.cli._task_names import mention_full_name
@@ -150,7 +151,7 @@ def enqueue(
     else:
         work = _enqueue(url, queue, payloads, batch, opts, given, outbox=outbox, **flags)
     with interrupted_at_once():
-        run(work)
+        asyncio.run(work)
 
 
 class _Tally:
@@ -231,10 +232,7 @@ async def _enqueue(
                     raise
                 tally.commit(ids)
                 for number in ids:
-                    if as_json:
-                        emit({"id": number})
-                    else:
-                        click.echo(str(number))
+                    report(str(number), {"id": number}, as_json=as_json)
     except BaseException:
         # Catch `BaseException`, so that the user also learns what was enqueued after Ctrl-C, a
         # broken pipe or an error writing the output.
@@ -264,10 +262,7 @@ async def _enqueue_once(
         first, is_duplicate = await enqueue_once(store, queue, payload, opts, task, once)
         if is_duplicate:
             say("nothing was enqueued, because an earlier call had the same idempotency key")
-        if as_json:
-            emit({"ref": ref_id(first), "duplicate": is_duplicate})
-        else:
-            click.echo(ref_id(first))
+        report(ref_id(first), {"ref": ref_id(first), "duplicate": is_duplicate}, as_json=as_json)
 
 
 async def destination(store: Store, name: str) -> str:

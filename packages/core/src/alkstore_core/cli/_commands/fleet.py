@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import shlex
 from typing import TYPE_CHECKING, Any
 
@@ -15,11 +16,11 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
-from alkstore_core.cli._open_store import opened, run, selected
+from alkstore_core.cli._open_store import opened, selected
 from alkstore_core.cli._params import json_option, outbox_option, url_option
 from alkstore_core.cli._prompts import mention_absence, shared_queue
 from alkstore_core.cli._render.escaping import shown
-from alkstore_core.cli._render.output import emit
+from alkstore_core.cli._render.output import report
 from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._actions.cancelling import cancel_job
@@ -41,7 +42,7 @@ def pause(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
     Running jobs finish and enqueueing continues. The pause lasts until `alkstore resume`, across
     restarts. Jobs with an expiry still expire. Your own claim loops are not affected.
     """
-    _report(*run(_set_paused(url, queue, outbox=outbox, paused=True)), as_json=as_json)
+    report(*asyncio.run(_set_paused(url, queue, outbox=outbox, paused=True)), as_json=as_json)
     if not as_json:
         say("jobs with an expiry still expire during the pause")
 
@@ -53,7 +54,7 @@ def pause(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
 @url_option
 def resume(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
     """Resume a paused queue, task or named queue."""
-    _report(*run(_set_paused(url, queue, outbox=outbox, paused=False)), as_json=as_json)
+    report(*asyncio.run(_set_paused(url, queue, outbox=outbox, paused=False)), as_json=as_json)
 
 
 @click.command()
@@ -76,7 +77,7 @@ def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_j
 
     An async queue handler is interrupted at its next heartbeat, and a plain one continues.
     """
-    _report(*run(_cancel(url, queue, number, outbox=outbox)), as_json=as_json)
+    report(*asyncio.run(_cancel(url, queue, number, outbox=outbox)), as_json=as_json)
 
 
 @click.command("run-now")
@@ -96,19 +97,12 @@ def run_now(
     ID is the job's number or a task's ref.id.
     """
     if number is not None:
-        number, state = run(_promote(url, name, number, outbox=outbox))
+        number, state = asyncio.run(_promote(url, name, number, outbox=outbox))
     elif outbox:
         raise click.UsageError("--outbox needs the ID of a message")
     else:
-        number, state = run(_extra_run(url, name))
-    _report(f"job {number} is {state}", {"id": number}, as_json=as_json)
-
-
-def _report(text: str, fields: dict[str, Any], *, as_json: bool) -> None:
-    if as_json:
-        emit(fields)
-    else:
-        click.echo(text)
+        number, state = asyncio.run(_extra_run(url, name))
+    report(f"job {number} is {state}", {"id": number}, as_json=as_json)
 
 
 async def _set_paused(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import dataclasses
 import json
 from typing import TYPE_CHECKING, Final
@@ -21,7 +22,7 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import ref_of
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, task_job
-from alkstore_core.cli._open_store import opened, run, selected, source_of
+from alkstore_core.cli._open_store import opened, selected, source_of
 from alkstore_core.cli._params import (
     LIMIT,
     OFFSET,
@@ -112,9 +113,11 @@ def jobs(
     job moves to the dead list at the next sweep.
     """
     if number is not None:
-        run(show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=False, after=after))
+        asyncio.run(
+            show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=False, after=after)
+        )
     else:
-        run(show_page(url, queue, state, limit, after, outbox=outbox, as_json=as_json))
+        asyncio.run(show_page(url, queue, state, limit, after, outbox=outbox, as_json=as_json))
 
 
 @click.command(short_help="Clean up expired jobs and old dead jobs.")
@@ -128,14 +131,38 @@ def jobs(
 )
 @json_option
 @url_option
-def sweep(
+async def sweep(
     queues: Sequence[str], url: str | None, outboxes: Sequence[str], *, as_json: bool
 ) -> None:
     """Mark expired jobs as dead, and delete dead jobs past their retention.
 
     Sweeps all queues and outboxes unless you name some. A running task is left to finish.
     """
-    run(_sweep(url, queues, outboxes, as_json=as_json))
+    async with opened(url) as store:
+        chosen = [("queue", name) for name in queues] + [("outbox", name) for name in outboxes]
+        sources: list[Sequence[JobSource]] = []
+        for kind, name in chosen:
+            selection = await selected(store, name, outbox=kind == "outbox", exact=True)
+            sources.append(selection.sources)
+            await mention_absence(store, kind, name)
+        if not chosen:
+            known = {"queue": await store.queues(), "outbox": await store.outboxes()}
+            chosen = [(kind, name) for kind, names in known.items() for name in names]
+            sources = [[source_of(store, name, outbox=kind == "outbox")] for kind, name in chosen]
+        task_names = await TaskNames.read(store)
+        swept = [
+            {"name": name, "kind": kind, "expired": await sweep_sources(task_names, some)}
+            for (kind, name), some in zip(chosen, sources, strict=True)
+        ]
+    if as_json:
+        emit({"swept": swept})
+    elif swept:
+        columns = [Column("name", long=True, wrap=True), Column("kind")]
+        columns.append(Column("expired", right=True))
+        rows = [(str(s["name"]), str(s["kind"]), str(s["expired"])) for s in swept]
+        show(Sheet("", columns, rows))
+    else:
+        say("there are no queues or outboxes to sweep")
 
 
 async def show_page(
@@ -305,36 +332,6 @@ def _show_position(sample: Sample | None, now: int) -> None:
         # A table would truncate a long path, and the line number with it.
         click.echo(f"running at {frame_text(line)}  (seen {age(now - sample.at)} ago)")
         click.echo("\n".join(stack_lines(sample.stacks, sample.at)))
-
-
-async def _sweep(
-    url: str | None, queues: Sequence[str], outboxes: Sequence[str], *, as_json: bool
-) -> None:
-    async with opened(url) as store:
-        chosen = [("queue", name) for name in queues] + [("outbox", name) for name in outboxes]
-        sources: list[Sequence[JobSource]] = []
-        for kind, name in chosen:
-            selection = await selected(store, name, outbox=kind == "outbox", exact=True)
-            sources.append(selection.sources)
-            await mention_absence(store, kind, name)
-        if not chosen:
-            known = {"queue": await store.queues(), "outbox": await store.outboxes()}
-            chosen = [(kind, name) for kind, names in known.items() for name in names]
-            sources = [[source_of(store, name, outbox=kind == "outbox")] for kind, name in chosen]
-        task_names = await TaskNames.read(store)
-        swept = [
-            {"name": name, "kind": kind, "expired": await sweep_sources(task_names, some)}
-            for (kind, name), some in zip(chosen, sources, strict=True)
-        ]
-    if as_json:
-        emit({"swept": swept})
-    elif swept:
-        columns = [Column("name", long=True, wrap=True), Column("kind")]
-        columns.append(Column("expired", right=True))
-        rows = [(str(s["name"]), str(s["kind"]), str(s["expired"])) for s in swept]
-        show(Sheet("", columns, rows))
-    else:
-        say("there are no queues or outboxes to sweep")
 
 
 def _sheet(page: Iterable[tuple[Job, WaitReason | None]], now: int, *, with_queue: bool) -> Sheet:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import time
-from typing import TYPE_CHECKING
 
 import click
 
@@ -15,9 +14,6 @@ from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.numbers import iso_time
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._shutdown import run_until_stopped
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable
 
 
 @click.command(short_help="Print a channel's notifications.")
@@ -35,18 +31,15 @@ def listen(
     `__alkstore_listener_reconnected__` appears after a lost connection.
     """
     try:
-        run_until_stopped(lambda _: _within(_listen(url, channel, count, as_json=as_json), timeout))
+        run_until_stopped(lambda _: _listen(url, channel, count, timeout, as_json=as_json))
     except TimeoutError:
         raise Refused(f"timed out after {timeout} s") from None
 
 
-async def _within(listening: Awaitable[None], seconds: int | None) -> None:
-    async with asyncio.timeout(seconds):
-        await listening
-
-
-async def _listen(url: str | None, channel: str, count: int | None, *, as_json: bool) -> None:
-    async with opened(url) as store, store.listen(channel) as wakes:
+async def _listen(
+    url: str | None, channel: str, count: int | None, seconds: int | None, *, as_json: bool
+) -> None:
+    async with asyncio.timeout(seconds), opened(url) as store, store.listen(channel) as wakes:
         say(f"listening to {channel!r}")
         seen = 0
         async for wake in wakes:

@@ -13,7 +13,7 @@ from alkstore_core._display.job_logs import shown_runs
 from alkstore_core._store.records import Records, segment
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import about_chain, find_ref, job_id, queue_option
-from alkstore_core.cli._open_store import opened, run, selected
+from alkstore_core.cli._open_store import opened, selected
 from alkstore_core.cli._params import json_option, url_option
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.job_logs import LogPrinter
@@ -53,7 +53,7 @@ def logs(
     if follow:
         run_until_stopped(lambda _: _print(url, queue, job, printer, follow=True))
     else:
-        run(_print(url, queue, job, printer, follow=False))
+        asyncio.run(_print(url, queue, job, printer, follow=False))
 
 
 async def _print(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 from typing import Any
@@ -12,13 +13,13 @@ from alkstore_core import InvalidArgument
 from alkstore_core._state.chains import later_job
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
-from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._errors import Refused, invalid_argument_as, say
 from alkstore_core.cli._input import stdin_payload
 from alkstore_core.cli._job_ids import find_ref, job_id, queue_option
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import Duration, json_option, typed_payload, url_option
 from alkstore_core.cli._render.escaping import shown
-from alkstore_core.cli._render.output import emit
+from alkstore_core.cli._render.output import report
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._actions.sending import MessageRefusedError, awaited_topics, send_message
@@ -44,11 +45,9 @@ def send(
     The exit status is 1 if the topic is closed or full, or the job is gone.
     """
     data = stdin_payload() if value == "-" else typed_payload(os.fsencode(value))
-    ref = run(_send(url, queue, job, topic, data))
-    if as_json:
-        emit({"ref": ref_id(ref), "topic": topic})
-    else:
-        click.echo(shown(f"message on topic {topic!r} sent to job {job}"))
+    ref = asyncio.run(_send(url, queue, job, topic, data))
+    fields = {"ref": ref_id(ref), "topic": topic}
+    report(shown(f"message on topic {topic!r} sent to job {job}"), fields, as_json=as_json)
 
 
 @click.command(short_help="Print a value that a workflow has published.")
@@ -67,11 +66,8 @@ def get(
 
     The exit status is 1 if there is no value within the timeout, or the job has ended without one.
     """
-    ref, value = run(_get(url, queue, job, name, timeout))
-    if as_json:
-        emit({"ref": ref_id(ref), "name": name, "value": value})
-    else:
-        click.echo(json.dumps(value))
+    ref, value = asyncio.run(_get(url, queue, job, name, timeout))
+    report(json.dumps(value), {"ref": ref_id(ref), "name": name, "value": value}, as_json=as_json)
 
 
 @click.command(name="discard-message", short_help="Discard the message that holds a workflow.")
@@ -79,18 +75,20 @@ def get(
 @queue_option
 @json_option
 @url_option
-def discard_message(job: int | str, queue: str | None, url: str | None, *, as_json: bool) -> None:
+async def discard_message(
+    job: int | str, queue: str | None, url: str | None, *, as_json: bool
+) -> None:
     """Discard the message of the wrong type that holds a job, so that the job continues.
 
     JOB is the job's number or its ref.id. Its timeline still shows the message.
 
     The exit status is 1 if no message holds the job.
     """
-    ref = run(_discard(url, queue, job))
-    if as_json:
-        emit({"ref": ref_id(ref)})
-    else:
-        click.echo(shown(f"discarded the message that held job {job}"))
+    async with opened(url) as store:
+        if not await Fleet(store).discard_message(ref := await find_ref(store, queue, job)):
+            raise Refused(f"job {job} is not held by a message, so nothing was discarded")
+    fields = {"ref": ref_id(ref)}
+    report(shown(f"discarded the message that held job {job}"), fields, as_json=as_json)
 
 
 async def _send(
@@ -123,10 +121,8 @@ async def _get(
         def task_of(stored: str) -> str:
             return stored if stored in tasks else split_task_queue(stored)[0]
 
-        try:
+        with invalid_argument_as(click.UsageError):
             lookup = Lookup(ref, None, name, seconds, task_of)
-        except InvalidArgument as error:
-            raise click.UsageError(str(error)) from None
         await lookup.read(records)
         await lookup.wait(records)
         await lookup.read(records)
@@ -136,10 +132,3 @@ async def _get(
         return ref, lookup.value(Any)
     except TimeoutError as error:
         raise Refused(str(error)) from None
-
-
-async def _discard(url: str | None, queue: str | None, job: int | str) -> str:
-    async with opened(url) as store:
-        if not await Fleet(store).discard_message(ref := await find_ref(store, queue, job)):
-            raise Refused(f"job {job} is not held by a message, so nothing was discarded")
-    return ref

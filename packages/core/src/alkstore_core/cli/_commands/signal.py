@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 from typing import TYPE_CHECKING
 
 import click
 
-from alkstore_core import InvalidArgument
-from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._errors import Refused, invalid_argument_as, say
 from alkstore_core.cli._input import stdin_payload
 from alkstore_core.cli._job_ids import find_ref, job_id, queue_option
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import json_option, typed_payload, url_option
 from alkstore_core.cli._render.escaping import shown
-from alkstore_core.cli._render.output import emit
+from alkstore_core.cli._render.output import report
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._details.branches import signal_of
@@ -41,21 +41,17 @@ def signal(
     The exit status is 1 if the signal was already sent, its wait has timed out, or the job is gone.
     """
     data = stdin_payload() if value == "-" else typed_payload(os.fsencode(value))
-    ref = run(_send(url, queue, job, name, data))
-    if as_json:
-        emit({"ref": ref_id(ref), "name": name})
-    else:
-        click.echo(shown(f"signal {name!r} sent to job {job}"))
+    ref = asyncio.run(_send(url, queue, job, name, data))
+    fields = {"ref": ref_id(ref), "name": name}
+    report(shown(f"signal {name!r} sent to job {job}"), fields, as_json=as_json)
 
 
 async def _send(url: str | None, queue: str | None, job: int | str, name: str, data: object) -> str:
     async with opened(url) as store:
         fleet, ref = Fleet(store), await find_ref(store, queue, job)
         before, now = await fleet.workflow(ref, limit=0), await store.now()
-        try:
+        with invalid_argument_as(click.UsageError):
             sent = await fleet.signal(ref, name, data)
-        except InvalidArgument as error:
-            raise click.UsageError(str(error)) from None
         if not sent:
             raise Refused(await _reason(fleet, ref, job, name))
         details = await fleet.task_job(ref)

@@ -12,7 +12,7 @@ from alkstore_core import DatabaseError
 from alkstore_core._runtime.checkpoint import Checkpoint
 from alkstore_core.cli._commands.consumers import COMMANDS
 from alkstore_core.cli._errors import say
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import (
     OFFSET,
     Integer,
@@ -25,7 +25,7 @@ from alkstore_core.cli._prompts import ask, mention_absence
 from alkstore_core.cli._render.escaping import payload_line, shown
 from alkstore_core.cli._render.json_fields import event_fields
 from alkstore_core.cli._render.numbers import some, until
-from alkstore_core.cli._render.output import emit, show
+from alkstore_core.cli._render.output import emit, report, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._shutdown import run_until_stopped
 from alkstore_core.fleet import Fleet
@@ -81,7 +81,7 @@ def read(
     if follow:
         run_until_stopped(lambda _: reading())
     else:
-        run(reading())
+        asyncio.run(reading())
 
 
 @stream.command()
@@ -99,7 +99,7 @@ def read(
 @yes_option
 @json_option
 @url_option
-def trim(
+async def trim(
     name: str,
     url: str | None,
     horizon: int | None,
@@ -115,8 +115,29 @@ def trim(
         raise click.UsageError("pass either --to OFFSET or --consumed, or else --older-than AGE")
     if include_unread and (consumed or older_than is None):
         raise click.UsageError("--include-unread applies only to --older-than")
-    keep = horizon is None and not include_unread
-    run(_trim(url, name, horizon, older_than, keep_unread=keep, yes=yes, as_json=as_json))
+    keep_unread = horizon is None and not include_unread
+    async with opened(url) as store:
+        handle = store.stream(name)
+        if not (await handle.bounds()).count:
+            await mention_absence(store, "stream", name)
+        if older_than is not None:
+            cutoff = older_than.as_datetime(await store.now())
+            if warning := await future_warning(store, cutoff):
+                say(warning)
+            found = await Fleet(store).trim_stream(
+                name, older_than=cutoff, keep_unread=keep_unread, dry_run=True
+            )
+            horizon = found.horizon
+        elif horizon is None:
+            if not (positions := await handle.consumers()):
+                raise click.UsageError(f"stream {name!r} has no consumer; use --to OFFSET")
+            horizon = min(position.offset for position in positions)
+        trimmed = 0
+        if question := await trim_question(store, name, horizon):
+            ask(shown(question), yes=yes)
+            trimmed = await carry_out_trim(store, name, horizon, keep_unread=keep_unread)
+    fields = {"stream": name, "horizon": horizon, "trimmed": trimmed}
+    report(f"{some(trimmed, 'event')} deleted", fields, as_json=as_json)
 
 
 async def _read(
@@ -190,39 +211,3 @@ def _sheet(page: Sequence[StreamEvent], now: int) -> Sheet:
         Column("payload", long=True),
     ]
     return Sheet("", columns, rows)
-
-
-async def _trim(
-    url: str | None,
-    name: str,
-    horizon: int | None,
-    older_than: Cutoff | None,
-    *,
-    keep_unread: bool,
-    yes: bool,
-    as_json: bool,
-) -> None:
-    async with opened(url) as store:
-        handle = store.stream(name)
-        if not (await handle.bounds()).count:
-            await mention_absence(store, "stream", name)
-        if older_than is not None:
-            cutoff = older_than.as_datetime(await store.now())
-            if warning := await future_warning(store, cutoff):
-                say(warning)
-            found = await Fleet(store).trim_stream(
-                name, older_than=cutoff, keep_unread=keep_unread, dry_run=True
-            )
-            horizon = found.horizon
-        elif horizon is None:
-            if not (positions := await handle.consumers()):
-                raise click.UsageError(f"stream {name!r} has no consumer; use --to OFFSET")
-            horizon = min(position.offset for position in positions)
-        trimmed = 0
-        if question := await trim_question(store, name, horizon):
-            ask(shown(question), yes=yes)
-            trimmed = await carry_out_trim(store, name, horizon, keep_unread=keep_unread)
-    if as_json:
-        emit({"stream": name, "horizon": horizon, "trimmed": trimmed})
-    else:
-        click.echo(f"{some(trimmed, 'event')} deleted")

@@ -10,7 +10,7 @@ from rich.text import Text
 
 from alkstore_core._display.formatting import percent, run_time
 from alkstore_core.cli._errors import say
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import json_option, url_option
 from alkstore_core.cli._prompts import mention_failures
 from alkstore_core.cli._render.dashboard import retrying
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 @click.option("--reverse", is_flag=True, help="Reverse the order.")
 @json_option
 @url_option
-def tasks(
+async def tasks(
     text: str, period: str, sort: str, url: str | None, *, reverse: bool, as_json: bool
 ) -> None:
     """List the tasks of live workers, or those with TEXT in their name or queue.
@@ -55,7 +55,9 @@ def tasks(
     "backlog" counts the jobs that wait for a worker now, and "retrying" those that wait for another
     attempt. "failures" is the share of attempts that failed, including retries.
     """
-    found, now = run(_read(url, PERIODS[period]))
+    async with opened(url) as store:
+        await mention_failures(store)
+        found, now = await Fleet(store).tasks(period=PERIODS[period]), await store.now()
     listed = arrange(found, text, sort, reverse=reverse)
     if as_json:
         emit({"at": now, "period_s": PERIODS[period], "tasks": [_fields(task) for task in listed]})
@@ -74,12 +76,6 @@ def tasks(
             "a Celery queue is too long to count by task, so backlog and dead may be too low; "
             "`alkstore search --task NAME --state STATE --count` counts all"
         )
-
-
-async def _read(url: str | None, period: int) -> tuple[list[TaskSummary], int]:
-    async with opened(url) as store:
-        await mention_failures(store)
-        return await Fleet(store).tasks(period=period), await store.now()
 
 
 def _fields(task: TaskSummary) -> dict[str, Any]:

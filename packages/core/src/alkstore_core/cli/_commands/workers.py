@@ -13,7 +13,7 @@ from alkstore_core._state.serving import SILENT_S
 from alkstore_core._state.started import read_started
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import say
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import json_option, url_option
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.findings import attention_section
@@ -37,7 +37,7 @@ _PROCESS: Final = Column("process", long=True, wrap=True)
 @click.command()
 @json_option
 @url_option
-def workers(url: str | None, *, as_json: bool) -> None:
+async def workers(url: str | None, *, as_json: bool) -> None:
     """List live workers, their queues and running jobs.
 
     "succeeded" and "failed" count the attempts of about the last 15 minutes. A process that a
@@ -48,7 +48,11 @@ def workers(url: str | None, *, as_json: bool) -> None:
     A killed worker stays listed for up to 45 seconds. Stream consumers and
     your own claim loops are not listed.
     """
-    found, named, tasks, now = run(_workers(url))
+    async with opened(url) as store:
+        started = (await read_started(Records(store))).values()
+        tasks = {job.id: call.task for job in started if (call := call_in(job.payload))}
+        found = await Fleet(store).workers()
+        named, now = await findings_by_worker(store, found), await store.now()
     if as_json:
         fields = [attrs.asdict(worker) | {"findings": _codes(named, worker)} for worker in found]
         emit({"at": now, "workers": fields})
@@ -61,14 +65,6 @@ def workers(url: str | None, *, as_json: bool) -> None:
         _show_jobs(found, tasks, now)
     else:
         say("no live workers")
-
-
-async def _workers(url: str | None) -> tuple[list[WorkerInfo], Named, dict[int, str], int]:
-    async with opened(url) as store:
-        started = (await read_started(Records(store))).values()
-        tasks = {job.id: call.task for job in started if (call := call_in(job.payload))}
-        found = await Fleet(store).workers()
-        return found, await findings_by_worker(store, found), tasks, await store.now()
 
 
 def _codes(named: Named, worker: WorkerInfo) -> list[str]:

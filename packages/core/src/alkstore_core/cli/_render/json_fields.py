@@ -20,7 +20,7 @@ from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet._reasons import due_time
 
 if TYPE_CHECKING:
-    from alkstore_core import Job, LockInfo, Schedule, StreamEvent
+    from alkstore_core import Job, Schedule, StreamEvent
     from alkstore_core.cli._snapshots import Rates, Snapshot
     from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.overview import Overview, QueueOverview, StreamOverview
@@ -59,11 +59,6 @@ def event_fields(event: StreamEvent) -> dict[str, Any]:
     return _with_payload(attrs.asdict(event))
 
 
-def lock_fields(lock: LockInfo) -> dict[str, Any]:
-    """Return a lock's fields."""
-    return attrs.asdict(lock)
-
-
 def schedule_fields(schedule: Schedule) -> dict[str, Any]:
     """Return a schedule's fields."""
     return _with_payload(attrs.asdict(schedule))
@@ -80,7 +75,7 @@ def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
             _queue_fields(snapshot, queue, rates and rates.named()) for queue in seen.named_queues
         ],
         "streams": [_stream_fields(stream, rates) for stream in seen.streams],
-        "locks": [lock_fields(lock) for lock in seen.locks],
+        "locks": [attrs.asdict(lock) for lock in seen.locks],
         "schedules": [schedule_fields(schedule) for schedule in seen.schedules],
     }
     return fields
