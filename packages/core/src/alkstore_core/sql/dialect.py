@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from sqlalchemy import (
     BigInteger,
@@ -29,12 +29,15 @@ __all__ = [
     "Bytes",
     "Elements",
     "by_dialect",
+    "constant",
     "hashed",
     "in_rows",
     "later",
     "unindexed",
     "upsert",
 ]
+
+T = TypeVar("T")
 
 upsert = insert
 """`INSERT … ON CONFLICT`. This is the Postgres construct, which also compiles for SQLite."""
@@ -54,23 +57,30 @@ FOREVER: ColumnElement[int] = literal_column("9223372036854775807", BigInteger)
 """The largest timestamp. Additions that would overflow are clamped to it."""
 
 
-class _Now(FunctionElement[int]):
+class _Template(FunctionElement[T]):
+    """An expression whose SQL is a format string: the attribute named after the dialect, if any.
+
+    `{0}` and `{1}` are its arguments, and `{cast}` converts Postgres text to the expression's type.
+    """
+
+    inherit_cache = True
+    generic = "{0}"
+
+
+@compiles(_Template)
+def _compile_template(element: _Template[Any], compiler: SQLCompiler, **kw: Any) -> str:
+    template: str = getattr(type(element), compiler.dialect.name, element.generic)
+    arguments = [compiler.process(clause, **kw) for clause in element.clauses.clauses]
+    cast = "::bigint" if isinstance(element.type, BigInteger) else ""
+    return template.format(*arguments, cast=cast)
+
+
+class _Now(_Template[int]):
     type = BigInteger()
     inherit_cache = True
-
-
-@compiles(_Now)
-def _compile_now(element: _Now, compiler: SQLCompiler, **kw: Any) -> str:
-    return compiler.process(element.clauses.clauses[0], **kw)
-
-
-@compiles(_Now, "postgresql")
-def _compile_now_postgresql(element: _Now, compiler: SQLCompiler, **kw: Any) -> str:
     # The subquery reads the clock once per statement instead of once per row. `floor` is needed
     # because a cast rounds. EXTRACT would return a numeric, which is slower.
-    given = compiler.process(element.clauses.clauses[0], **kw)
-    clock = "floor(date_part('epoch', clock_timestamp()))::bigint"
-    return f"(SELECT coalesce({given}, {clock}))"
+    postgresql = "(SELECT coalesce({0}, floor(date_part('epoch', clock_timestamp()))::bigint))"
 
 
 NOW: ColumnElement[int] = _Now(bindparam("now", type_=BigInteger))
@@ -78,6 +88,15 @@ NOW: ColumnElement[int] = _Now(bindparam("now", type_=BigInteger))
 
 If the driver passes NULL, Postgres uses its own clock.
 """
+
+
+def constant(text: str) -> ColumnElement[str]:
+    """Return a string that is written into the statement. It must contain no apostrophe.
+
+    The planner uses a partial index only if the query has the same literal as the index. A bind
+    parameter would not match.
+    """
+    return literal_column(f"'{text}'", Text)
 
 
 def later(seconds: ColumnElement[int]) -> ColumnElement[int]:
@@ -88,23 +107,10 @@ def later(seconds: ColumnElement[int]) -> ColumnElement[int]:
     return case((seconds > FOREVER - NOW, FOREVER), else_=NOW + seconds)
 
 
-class _Unindexed(FunctionElement[Any]):
+class _Unindexed(_Template[Any]):
     inherit_cache = True
-
-
-@compiles(_Unindexed)
-def _compile_unindexed(element: _Unindexed, compiler: SQLCompiler, **kw: Any) -> str:
-    return compiler.process(element.clauses.clauses[0], **kw)
-
-
-@compiles(_Unindexed, "sqlite")
-def _compile_unindexed_sqlite(element: _Unindexed, compiler: SQLCompiler, **kw: Any) -> str:
-    return f"+{compiler.process(element.clauses.clauses[0], **kw)}"
-
-
-@compiles(_Unindexed, "postgresql")
-def _compile_unindexed_postgresql(element: _Unindexed, compiler: SQLCompiler, **kw: Any) -> str:
-    return f"({compiler.process(element.clauses.clauses[0], **kw)} || '')"
+    sqlite = "+{0}"
+    postgresql = "({0} || '')"
 
 
 def unindexed(column: ColumnElement[Any]) -> ColumnElement[Any]:
@@ -132,20 +138,10 @@ def by_dialect(default: ColumnElement[Any], *, sqlite: ColumnElement[Any]) -> Co
     return _ByDialect(default, sqlite)
 
 
-class _InRows(FunctionElement[Any]):
+class _InRows(_Template[Any]):
     inherit_cache = True
-
-
-@compiles(_InRows)
-def _compile_in_rows(element: _InRows, compiler: SQLCompiler, **kw: Any) -> str:
-    value, rows = (compiler.process(clause, **kw) for clause in element.clauses.clauses)
-    return f"{value} IN {rows}"
-
-
-@compiles(_InRows, "postgresql")
-def _compile_in_rows_postgresql(element: _InRows, compiler: SQLCompiler, **kw: Any) -> str:
-    value, rows = (compiler.process(clause, **kw) for clause in element.clauses.clauses)
-    return f"{value} = ANY (ARRAY{rows})"
+    generic = "{0} IN {1}"
+    postgresql = "{0} = ANY (ARRAY{1})"
 
 
 def in_rows(value: ColumnElement[Any], rows: Select[Any]) -> ColumnElement[Any]:
@@ -156,18 +152,9 @@ def in_rows(value: ColumnElement[Any], rows: Select[Any]) -> ColumnElement[Any]:
     return _InRows(value, rows.scalar_subquery())
 
 
-class _Hashed(FunctionElement[Any]):
+class _Hashed(_Template[Any]):
     inherit_cache = True
-
-
-@compiles(_Hashed)
-def _compile_hashed(element: _Hashed, compiler: SQLCompiler, **kw: Any) -> str:
-    return compiler.process(element.clauses.clauses[0], **kw)
-
-
-@compiles(_Hashed, "postgresql")
-def _compile_hashed_postgresql(element: _Hashed, compiler: SQLCompiler, **kw: Any) -> str:
-    return f"({compiler.process(element.clauses.clauses[0], **kw)}) IS TRUE"
+    postgresql = "({0}) IS TRUE"
 
 
 def hashed(condition: ColumnElement[bool]) -> ColumnElement[Any]:
@@ -178,110 +165,63 @@ def hashed(condition: ColumnElement[bool]) -> ColumnElement[Any]:
     return _Hashed(condition)
 
 
-class _Blob(FunctionElement[bytes]):
+class _Blob(_Template[bytes]):
     type = Bytes()
     inherit_cache = True
+    generic = "CAST({0} AS BLOB)"
+    postgresql = "convert_to({0}, 'UTF8')"
 
 
-@compiles(_Blob)
-def _compile_blob(element: _Blob, compiler: SQLCompiler, **kw: Any) -> str:
-    return f"CAST({compiler.process(element.clauses.clauses[0], **kw)} AS BLOB)"
-
-
-@compiles(_Blob, "postgresql")
-def _compile_blob_postgresql(element: _Blob, compiler: SQLCompiler, **kw: Any) -> str:
-    return f"convert_to({compiler.process(element.clauses.clauses[0], **kw)}, 'UTF8')"
-
-
-class _Empty(FunctionElement[bytes]):
+class _Empty(_Template[bytes]):
     type = Bytes()
     inherit_cache = True
-
-
-@compiles(_Empty)
-def _compile_empty(element: _Empty, compiler: SQLCompiler, **kw: Any) -> str:  # noqa: ARG001
-    return "0"
-
-
-@compiles(_Empty, "postgresql")
-def _compile_empty_postgresql(element: _Empty, compiler: SQLCompiler, **kw: Any) -> str:  # noqa: ARG001
-    return "''::bytea"
+    generic = "0"
+    postgresql = "''::bytea"
 
 
 EMPTY: ColumnElement[bytes] = _Empty()
 """The cheapest placeholder for a payload that will not be read."""
 
 
-class _Each(FunctionElement[Any]):
+class _Each(_Template[Any]):
     """Expands a JSON array into rows with the columns `key` (the position) and `value`."""
 
     name = "json_each"
     inherit_cache = True
-
-
-@compiles(_Each)
-def _compile_each(element: _Each, compiler: SQLCompiler, **kw: Any) -> str:
-    return f"json_each({compiler.process(element.clauses.clauses[0], **kw)})"
-
-
-@compiles(_Each, "postgresql")
-def _compile_each_postgresql(element: _Each, compiler: SQLCompiler, **kw: Any) -> str:
+    generic = "json_each({0})"
     # Send the array as text and cast it, because the application may have changed how its driver
     # encodes JSON parameters.
-    array = compiler.process(element.clauses.clauses[0], **kw)
-    rows = f"json_array_elements(CAST({array} AS JSON)) WITH ORDINALITY AS each(value, key)"
-    return f"(SELECT each.value, each.key FROM {rows})"  # noqa: S608 - contains no user input
+    postgresql = (
+        "(SELECT each.value, each.key "
+        "FROM json_array_elements(CAST({0} AS JSON)) WITH ORDINALITY AS each(value, key))"
+    )
 
 
-class _Scalar(FunctionElement[Any]):
+class _Scalar(_Template[Any]):
     """One element of a JSON array that `_Each` has expanded, as text or as a number."""
 
     name = "value"
     inherit_cache = True
+    postgresql = "({0} #>> '{{}}'){cast}"
 
     def __init__(self, type_: type[BigInteger | Text], value: ColumnElement[Any]) -> None:
         self.type = type_()
         super().__init__(value)
 
 
-@compiles(_Scalar)
-def _compile_scalar(element: _Scalar, compiler: SQLCompiler, **kw: Any) -> str:
-    return compiler.process(element.clauses.clauses[0], **kw)
-
-
-@compiles(_Scalar, "postgresql")
-def _compile_scalar_postgresql(element: _Scalar, compiler: SQLCompiler, **kw: Any) -> str:
-    value = f"({compiler.process(element.clauses.clauses[0], **kw)} #>> '{{}}')"
-    return _as_type(element, value)
-
-
-class _Item(FunctionElement[Any]):
+class _Item(_Template[Any]):
     """One item of an inner array in the JSON array that `_Each` expands, as text or a number."""
 
     name = "json_extract"
     inherit_cache = True
+    generic = "json_extract({0}, '$[{1}]')"
+    postgresql = "({0} ->> {1}){cast}"
 
     def __init__(
         self, type_: type[BigInteger | Text], value: ColumnElement[Any], position: int
     ) -> None:
         self.type = type_()
         super().__init__(value, literal_column(str(position)))
-
-
-@compiles(_Item)
-def _compile_item(element: _Item, compiler: SQLCompiler, **kw: Any) -> str:
-    value, position = (compiler.process(clause, **kw) for clause in element.clauses.clauses)
-    return f"json_extract({value}, '$[{position}]')"
-
-
-@compiles(_Item, "postgresql")
-def _compile_item_postgresql(element: _Item, compiler: SQLCompiler, **kw: Any) -> str:
-    value, position = (compiler.process(clause, **kw) for clause in element.clauses.clauses)
-    return _as_type(element, f"({value} ->> {position})")
-
-
-def _as_type(element: FunctionElement[Any], text: str) -> str:
-    return f"{text}::bigint" if isinstance(element.type, BigInteger) else text
 
 
 class Elements:

@@ -16,6 +16,7 @@ from sqlalchemy import case, func, insert, select
 from alkstore_core.sql.dialect import NOW, Elements, later
 from alkstore_core.sql.expressions import ZERO, argument, as_json, many_claims
 from alkstore_core.sql.ops import queues, streams
+from alkstore_core.sql.ops.bulk import COPIED
 from alkstore_core.sql.rows import ascending
 from alkstore_core.sql.tables import DELAYED, READY, jobs
 
@@ -65,14 +66,7 @@ def split_ids(ids: Iterable[int], batches: Iterable[Sized]) -> list[list[int]]:
     return [list(islice(remaining, len(batch))) for batch in batches]
 
 
-_COPIED = (
-    "priority",
-    "max_attempts",
-    "visibility_timeout_s",
-    "backoff_base_s",
-    "dead_letter_retention_s",
-)
-_options = attrgetter("headers", "delay", "run_at", "expires", *_COPIED)
+_options = attrgetter("headers", "delay", "run_at", "expires", *COPIED)
 
 _jobs = Elements("jobs")
 _delay, _run_at, _expires = map(_jobs.integer_at, (2, 3, 4))
@@ -85,7 +79,7 @@ _values: dict[str, Any] = {
     "created_at": NOW,
     "expires_at": later(_expires),
     "attempts": ZERO,
-    **{name: _jobs.integer_at(position) for position, name in enumerate(_COPIED, 5)},
+    **{name: _jobs.integer_at(position) for position, name in enumerate(COPIED, 5)},
 }
 
 INSERT_MIXED = (
