@@ -34,9 +34,9 @@ async def test_the_baseline_producer_opens_ten_connections_and_enqueues_a_real_j
     """
     count = "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
     before = await sql.fetchval(count)
-    async with raw_pool(postgres_url, "alkstore", b"1") as pool:
+    async with raw_pool(postgres_url, "alkstore", b"1") as enqueue:
         assert before + POOL == await sql.fetchval(count)
-        await pool.enqueue()
+        await enqueue()
     assert 1 == (await store.queue("bench").stats()).ready
 
 

@@ -125,20 +125,6 @@ class RawRows:
         return found
 
 
-class RawPool:
-    """Runs statements on an asyncpg pool, which prepares them on first use."""
-
-    def __init__(self, pool: asyncpg.Pool, schema: str, payload: bytes) -> None:
-        self._pool = pool
-        self._enqueue = _ENQUEUE.format(_quoted(schema))
-        self._payload = payload
-
-    async def enqueue(self) -> int:
-        """Insert one job on any free connection and return its id."""
-        id_: int = await self._pool.fetchval(self._enqueue, self._payload, _now())
-        return id_
-
-
 @contextlib.asynccontextmanager
 async def raw_rows(
     dsn: str, schema: str, payload: bytes, count: int = 1
@@ -154,10 +140,13 @@ async def raw_rows(
 
 
 @contextlib.asynccontextmanager
-async def raw_pool(dsn: str, schema: str, payload: bytes) -> AsyncIterator[RawPool]:
-    """Open a fully connected pool for the duration of the block."""
+async def raw_pool(
+    dsn: str, schema: str, payload: bytes
+) -> AsyncIterator[Callable[[], Awaitable[int]]]:
+    """Open a fully connected pool, and yield a function that enqueues one job on it."""
     async with asyncpg.create_pool(dsn, min_size=POOL, max_size=POOL) as pool:
-        yield RawPool(pool, schema, payload)
+        sql = _ENQUEUE.format(_quoted(schema))
+        yield lambda: pool.fetchval(sql, payload, _now())
 
 
 @contextlib.asynccontextmanager
@@ -166,8 +155,8 @@ async def raw_run(
 ) -> AsyncIterator[Callable[[int], Awaitable[int]]]:
     """Yield a function that runs a benchmark workload and returns the operation count."""
     if workload == "enqueue-50":
-        async with raw_pool(dsn, schema, payload) as pool:
-            yield _each(PRODUCERS * [pool.enqueue])
+        async with raw_pool(dsn, schema, payload) as enqueue:
+            yield _each(PRODUCERS * [enqueue])
         return
     async with raw_rows(dsn, schema, payload, WORKERS if workload == "drain-4" else 1) as rows:
         yield _runs(rows, page)[workload]

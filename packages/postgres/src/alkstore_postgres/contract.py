@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import atexit
 import contextlib
+import inspect
 import itertools
 import os
 import secrets
@@ -127,7 +128,7 @@ class PostgresHarness(Harness):
                 )
                 async with connection as subject:
                     await subject.execute(text("SELECT 1"))
-                    yield _AsyncCaller(subject, insert)
+                    yield _Caller(subject, insert)
             finally:
                 await engine.dispose()
         else:
@@ -138,7 +139,7 @@ class PostgresHarness(Harness):
                 sync: Any = Session(sync_engine) if kind == "Session" else sync_engine.connect()
                 with sync as subject:
                     subject.execute(text("SELECT 1"))
-                    yield _SyncCaller(subject, insert)
+                    yield _Caller(subject, insert)
             finally:
                 sync_engine.dispose()
 
@@ -204,41 +205,26 @@ async def _connect(url: str) -> asyncpg.Connection:
     return await asyncpg.connect(translated, **parameters.arguments)
 
 
-class _AsyncCaller(Caller):
+class _Caller(Caller):
     def __init__(self, subject: Any, insert: Any) -> None:
         self.subject = subject
         self._insert = insert
 
     async def write(self, value: str) -> None:
-        await self.subject.execute(self._insert, {"value": value})
+        await _finish(self.subject.execute(self._insert, {"value": value}))
 
     async def commit(self) -> None:
-        await self.subject.commit()
+        await _finish(self.subject.commit())
 
     async def rollback(self) -> None:
-        await self.subject.rollback()
+        await _finish(self.subject.rollback())
 
     async def use_snapshot(self) -> bool:
         for statement in _SNAPSHOT:
-            await self.subject.execute(statement)
+            await _finish(self.subject.execute(statement))
         return True
 
 
-class _SyncCaller(Caller):
-    def __init__(self, subject: Any, insert: Any) -> None:
-        self.subject = subject
-        self._insert = insert
-
-    async def write(self, value: str) -> None:
-        self.subject.execute(self._insert, {"value": value})
-
-    async def commit(self) -> None:
-        self.subject.commit()
-
-    async def rollback(self) -> None:
-        self.subject.rollback()
-
-    async def use_snapshot(self) -> bool:
-        for statement in _SNAPSHOT:
-            self.subject.execute(statement)
-        return True
+async def _finish(result: object) -> None:
+    if inspect.isawaitable(result):
+        await result

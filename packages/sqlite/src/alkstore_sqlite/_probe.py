@@ -42,6 +42,7 @@ class TableProbe:
     ) -> list[Mark]:
         """Return the watched topics that have changed, each with its latest position, if any.
 
+        `topics` returns the topics being watched, which can change between calls.
         If a query fails, nothing is lost: the next call reports the same changes.
         """
         wanted: dict[TopicKind, list[str]] = {}

@@ -21,7 +21,8 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Subscription, Topic
     from alkstore_core.sql.op import Driver, Op
     from alkstore_sqlite._connections import FileIdentity
-    from alkstore_sqlite._watcher import Mark, Probe
+    from alkstore_sqlite._probe import TableProbe
+    from alkstore_sqlite._watcher import Mark
 
 
 class SqliteSignals(Hub):
@@ -32,7 +33,7 @@ class SqliteSignals(Hub):
         path: str,
         poll_interval: float,
         busy_timeout: float,
-        probe: Probe,
+        probe: TableProbe,
         reads: Driver,
     ) -> None:
         """Configure the watcher, which starts with the first subscription."""

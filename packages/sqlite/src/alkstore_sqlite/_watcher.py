@@ -15,9 +15,10 @@ import operator
 import sqlite3
 import threading
 import time
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING
 
 from alkstore_core.sql.drivers.dbapi import Fault
+from alkstore_core.sql.drivers.group_commit import resolve
 from alkstore_sqlite._connections import classify, open_plain, retry_while_busy
 from alkstore_sqlite._log_monitor import LogMonitor
 
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.spi import Topic
     from alkstore_sqlite._connections import FileIdentity
+    from alkstore_sqlite._probe import TableProbe
 
 IDENTITY_SECONDS = 0.1
 """Seconds between checks that the path still refers to the file that was opened."""
@@ -44,18 +46,6 @@ logger = logging.getLogger(__name__)
 Mark = tuple["Topic", int | None]
 
 
-class Probe(Protocol):
-    """A function that finds which of the watched topics have changed."""
-
-    def __call__(
-        self, connection: sqlite3.Connection, topics: Callable[[], Sequence[Topic]]
-    ) -> Sequence[Mark]:
-        """Return the topics to wake, each with its latest position if it has one.
-
-        `topics` returns the topics being watched, which can change between calls.
-        """
-
-
 class Watcher:
     """A thread that polls for commits while any topic has subscribers, and otherwise sleeps."""
 
@@ -64,7 +54,7 @@ class Watcher:
         path: str,
         poll_interval: float,
         busy_timeout: float,
-        probe: Probe,
+        probe: TableProbe,
         on_news: Callable[[Sequence[Mark]], None],
         on_death: Callable[[], None],
     ) -> None:
@@ -195,7 +185,7 @@ class Watcher:
 
     def _answer(self, error: BaseException | None) -> None:
         while self._asked:
-            self._post(_settle, self._asked.popleft(), error)
+            self._post(resolve, self._asked.popleft(), error)
 
     def _post(self, function: Callable[..., None], *args: object) -> None:
         # If the loop is closed, nothing is waiting for the call.
@@ -206,7 +196,7 @@ class Watcher:
         """Handle the thread's exit on the event loop. After a failure, close every receiver."""
         self._answer(failure)
         self._wanted.clear()
-        _settle(self._ended, None)
+        resolve(self._ended, None)
         if failure is not None:
             self._thread = None
             logger.error(
@@ -225,12 +215,3 @@ def _clocks() -> tuple[float, float]:
 def _data_version(connection: sqlite3.Connection) -> int:
     (version,) = connection.execute("PRAGMA data_version").fetchone()
     return int(version)
-
-
-def _settle(future: asyncio.Future[None], error: BaseException | None) -> None:
-    if future.done():
-        return
-    if error is None:
-        future.set_result(None)
-    else:
-        future.set_exception(error)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import os
 import sqlite3
 import tempfile
@@ -76,7 +77,7 @@ class SqliteHarness(Harness):
                 )
                 async with connection as subject:
                     await subject.execute(text("SELECT 1"))
-                    yield _AsyncCaller(subject)
+                    yield _Caller(subject)
             finally:
                 await engine.dispose()
         else:
@@ -86,7 +87,7 @@ class SqliteHarness(Harness):
                 sync: Any = Session(sync_engine) if kind == "Session" else sync_engine.connect()
                 with sync as subject:
                     subject.execute(text("SELECT 1"))
-                    yield _SyncCaller(subject)
+                    yield _Caller(subject)
             finally:
                 sync_engine.dispose()
 
@@ -113,29 +114,20 @@ class SqliteHarness(Harness):
             yield run
 
 
-class _AsyncCaller(Caller):
+class _Caller(Caller):
     def __init__(self, subject: Any) -> None:
         self.subject = subject
 
     async def write(self, value: str) -> None:
-        await self.subject.execute(_INSERT, {"value": value})
+        await _finish(self.subject.execute(_INSERT, {"value": value}))
 
     async def commit(self) -> None:
-        await self.subject.commit()
+        await _finish(self.subject.commit())
 
     async def rollback(self) -> None:
-        await self.subject.rollback()
+        await _finish(self.subject.rollback())
 
 
-class _SyncCaller(Caller):
-    def __init__(self, subject: Any) -> None:
-        self.subject = subject
-
-    async def write(self, value: str) -> None:
-        self.subject.execute(_INSERT, {"value": value})
-
-    async def commit(self) -> None:
-        self.subject.commit()
-
-    async def rollback(self) -> None:
-        self.subject.rollback()
+async def _finish(result: object) -> None:
+    if inspect.isawaitable(result):
+        await result

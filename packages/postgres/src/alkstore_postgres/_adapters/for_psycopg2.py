@@ -44,16 +44,13 @@ class _Psycopg2(PostgresAdapter):
     @property
     def in_transaction(self) -> bool:
         raw = self._raw
-        if raw.autocommit and self._is_idle():
+        if raw.autocommit and self.is_idle:
             # Inside `with connection:` psycopg2 begins a transaction even in autocommit mode,
             # and only executing a statement reveals that.
             with raw.cursor(cursor_factory=extensions.cursor) as cursor:
                 cursor.execute("SHOW transaction_isolation")
-            return not self._is_idle()
+            return not self.is_idle
         return True
-
-    def _is_idle(self) -> bool:
-        return bool(self._raw.info.transaction_status == extensions.TRANSACTION_STATUS_IDLE)
 
     async def execute(self, request: Request) -> Result:
         with self._raw.cursor(cursor_factory=extensions.cursor) as cursor:
