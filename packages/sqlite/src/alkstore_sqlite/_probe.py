@@ -22,7 +22,8 @@ if TYPE_CHECKING:
 
     from alkstore_core.spi import TopicKind
     from alkstore_core.sql.drivers.compile import Compiler
-    from alkstore_sqlite._watcher import Mark
+
+Mark = tuple[Topic, int | None]
 
 
 class TableProbe:

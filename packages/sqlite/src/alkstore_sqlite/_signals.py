@@ -21,8 +21,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Subscription, Topic
     from alkstore_core.sql.op import Driver, Op
     from alkstore_sqlite._connections import FileIdentity
-    from alkstore_sqlite._probe import TableProbe
-    from alkstore_sqlite._watcher import Mark
+    from alkstore_sqlite._probe import Mark, TableProbe
 
 
 class SqliteSignals(Hub):

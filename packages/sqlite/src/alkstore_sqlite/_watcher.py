@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.spi import Topic
     from alkstore_sqlite._connections import FileIdentity
-    from alkstore_sqlite._probe import TableProbe
+    from alkstore_sqlite._probe import Mark, TableProbe
 
 IDENTITY_SECONDS = 0.1
 """Seconds between checks that the path still refers to the file that was opened."""
@@ -42,8 +42,6 @@ measured on both the system clock and the monotonic clock.
 """
 
 logger = logging.getLogger(__name__)
-
-Mark = tuple["Topic", int | None]
 
 
 class Watcher:
