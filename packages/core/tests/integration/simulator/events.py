@@ -32,7 +32,7 @@ class _Joined(TxOps):
     def __init__(self, handle):
         self._handle = handle
 
-    def _use_session(self):
+    def _use_session(self, **_hints):
         return self._handle._use_session()
 
     @property
