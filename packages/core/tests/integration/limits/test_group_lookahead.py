@@ -8,7 +8,9 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core._job_records import layout
+from alkstore_core._state.flows import releasing
 from alkstore_core._state.flows.lookahead import Lookahead
+from alkstore_core._state.flows.rechecks import Progress
 from alkstore_core._state.waits import locate_waits
 from alkstore_core._store.records import Records
 from alkstore_core.spi import Settlement
@@ -182,3 +184,18 @@ async def test_check_is_not_put_off_if_the_engine_ignores_the_release(rig):
     await rig.settle(ack := await rig.ack())
     watcher.committed(ack.records)
     assert watcher._has_work()
+
+
+@on_memory
+async def test_group_that_another_worker_has_changed_is_only_checked_again(store, monkeypatch):
+    """A plan that could not be saved neither makes a job ready nor takes it out of its line."""
+
+    async def lose(_records, groups):
+        return {group.subject for group in groups}
+
+    rig, progress = Rig(store), Progress()
+    await rig.task.enqueue()
+    monkeypatch.setattr(releasing, "_save", lose)
+    await releasing.Releaser(store.mark, rates=True).release(rig.records, {GROUP: 1}, progress)
+    assert progress == Progress(again={GROUP})
+    assert await store.queue("work").claim_one("w") is None

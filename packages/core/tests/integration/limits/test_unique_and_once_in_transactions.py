@@ -13,6 +13,7 @@ from task_rig import running
 from waiting import BLOCKED
 
 from alkstore_core import DatabaseError
+from alkstore_core._state import exclusion
 from alkstore_core._state.exclusion import parked, promote_waiters
 from alkstore_core._state.keys import digest
 from alkstore_core._state.unique import busy_keys, confirm_keys, free_keys
@@ -572,6 +573,26 @@ async def test_free_lock_skips_waiting_jobs_that_are_being_replaced(steps, begin
         assert (await steps.claim()).job.headers["alkstore-ref"] == refs[key].id
         assert await steps.claim() is None
         await tx.rollback()
+
+
+async def test_free_lock_skips_a_job_whose_replacement_begins_late(steps, begin, monkeypatch):
+    """The second waiter is chosen in place of the first, but is then replaced too."""
+    tx, options = await begin(), {"replace": True, "lock": "a"}
+    refs = await steps.enqueue_many(range(3), **options)
+    first, second, third = sorted(range(3), key=lambda key: refs[key].id)
+    while handle := await steps.claim():
+        await (await steps.records.writer()).settle([parked(handle, digest("a"))])
+    await steps.enqueue(first, tx=tx, **options)
+    choose = exclusion._behind_replaced
+
+    async def choose_and_replace(records, head):
+        chosen = await choose(records, head)
+        await steps.enqueue(second, tx=tx, **options)
+        return chosen
+
+    monkeypatch.setattr(exclusion, "_behind_replaced", choose_and_replace)
+    await promote_waiters(steps.records)
+    assert (await steps.claim()).job.headers["alkstore-ref"] == refs[third].id
 
 
 async def test_replace_leaves_no_row_lock_on_a_job_claimed_meanwhile(steps, begin):

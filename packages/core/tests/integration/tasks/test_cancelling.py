@@ -9,6 +9,7 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core._store.records import Records
+from alkstore_core.tasks._running.context import running_job
 from alkstore_core.worker import TaskCancelled, current_job
 
 
@@ -41,6 +42,34 @@ class TestCancelling(WithProbes):
                 with pytest.raises(TaskCancelled):
                     await ref.result()
                 assert not await ref.cancel()
+
+    @pytest.mark.parametrize(
+        ("ending", "state"),
+        [("return", "succeeded"), ("raise", "cancelled"), ("continue", "cancelled")],
+    )
+    async def test_function_that_ignores_a_cancel_can_only_return(self, app, ending, state):
+        """A `def` function that has not seen its cancel gets neither a retry nor a successor."""
+        attempts, may_end = [], threading.Event()
+
+        @app.task
+        def ignores():
+            attempts.append(running_job.get())
+            may_end.wait()
+            if ending == "raise":
+                raise OSError
+            if ending == "continue":
+                current_job().continue_with(ignores.bind())
+
+        ref = await ignores.enqueue()
+        async with running(app):
+            try:
+                await until(lambda: attempts)
+                assert await ref.cancel()
+                await until(lambda: attempts[0].cancellation)
+            finally:
+                may_end.set()
+            assert (await reaches(ref, finished=True)).state == state
+        assert len(attempts) == 1
 
     async def test_cancelled_job_does_not_run_after_a_release_or_retry(self, app, store):
         """Two jobs are cancelled while a worker has claimed them. That worker does not notice, and
