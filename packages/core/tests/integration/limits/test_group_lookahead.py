@@ -199,3 +199,14 @@ async def test_group_that_another_worker_has_changed_is_only_checked_again(store
     await releasing.Releaser(store.mark, rates=True).release(rig.records, {GROUP: 1}, progress)
     assert progress == Progress(again={GROUP})
     assert await store.queue("work").claim_one("w") is None
+
+
+@on_memory
+@pytest.mark.parametrize(("rates", "ready"), [(True, 1), (False, 2)])
+async def test_watcher_can_ignore_the_rate_limits_of_groups(store, rates, ready):
+    """`drain` relies on this to run the jobs of a limited group without waiting."""
+    rig = Rig(store)
+    for _ in range(2):
+        await rig.task.using(group_concurrency=2, group_rate_limit="1/h").enqueue()
+    await Watcher(rig.records, rates=rates).catch_up()
+    assert (await store.queue("work").stats()).ready == ready
