@@ -363,3 +363,12 @@ async def test_the_signal_form_says_what_became_of_a_signal(app, store):
         assert await post("other") == (200, True, False)
         assert await post("go") == (409, False, True)
         assert await post("go", "0" * 32) == (409, False, False)
+
+
+@in_memory
+async def test_a_job_is_no_longer_held_once_its_message_is_discarded(start, fleet):
+    """Until a worker resumes the job, its reason no longer asks to discard the message."""
+    ref = await start("one")
+    assert (await fleet.task_job(ref.id)).waiting_for.kind == "held"
+    assert await fleet.discard_message(ref.id)
+    assert "now that its message is discarded" in (await fleet.task_job(ref.id)).waiting_for.text
