@@ -151,7 +151,7 @@ ROWS += [
         ("first-enqueue", "Django, CPU for a server's first enqueue", "ms"),
         ("memory", "Django, private memory of a preloaded worker", "MB"),
         ("connections", "Django, the library's own connections", "connections"),
-        ("start-up", "Django, manage.py check", "ms"),
+        ("start-up", "Django, CPU for manage.py check", "ms"),
         ("later-enqueue", "Django, a later enqueue in atomic", "ms"),
     )
 ]

@@ -80,10 +80,13 @@ def _serving(environment: dict[str, str]) -> Iterator[_Server]:
 
 
 def _manage(environment: dict[str, str], command: str) -> float:
-    """Run a management command as `manage.py` does, and return the elapsed seconds."""
-    start, arguments = time.perf_counter(), [sys.executable, "-m", "django", command]
+    """Run a management command as `manage.py` does, and return its CPU seconds."""
+    before, arguments = os.times(), [sys.executable, "-m", "django", command]
     subprocess.run(arguments, env=environment, stdout=subprocess.DEVNULL, check=True)
-    return time.perf_counter() - start
+    after = os.times()
+    return (
+        after.children_user + after.children_system - before.children_user - before.children_system
+    )
 
 
 def _measure(trial: Trial) -> dict[str, float]:
