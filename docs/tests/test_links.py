@@ -7,6 +7,7 @@ from test_examples import PAGES
 
 from wheelhouse import ROOT
 
+CHANGELOGS = sorted([*ROOT.glob("*/CHANGELOG.md"), *ROOT.glob("packages/*/CHANGELOG.md")])
 LINK = re.compile(r"\]\((?!https?:|mailto:)([^)\s]+)\)")
 FENCED = re.compile(r"^```.*?^```", flags=re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^#+ (.+)$", flags=re.MULTILINE)
@@ -32,7 +33,7 @@ def resolves(page, target):
 
 @pytest.mark.parametrize(
     "page",
-    [ROOT / "CONTRIBUTING.md", ROOT / ".github/SECURITY.md", *PAGES],
+    [ROOT / "CONTRIBUTING.md", ROOT / ".github/SECURITY.md", *CHANGELOGS, *PAGES],
     ids=lambda page: page.relative_to(ROOT).as_posix(),
 )
 def test_relative_links_resolve(page):
