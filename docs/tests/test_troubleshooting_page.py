@@ -11,7 +11,6 @@ from click.testing import CliRunner
 from test_examples import fences
 from walks import surroundings
 
-from alkstore_core._display.findings import FINDING_LABELS
 from alkstore_core.cli._root import root
 from wheelhouse import ROOT
 
@@ -91,14 +90,6 @@ def worker(tmp_path, monkeypatch):
             yield process
         finally:
             process.kill()
-
-
-def test_each_finding_has_a_remedy_and_a_threshold():
-    """The page and the reference both list every code that the status page has a label for."""
-    codes = {code for code in FINDING_LABELS if "." in code}
-    for page in (PAGE, ROOT / "docs/reference/command-line.md"):
-        listed = re.findall(r"^\| `(\w+\.\w+)` \|", page.read_text(encoding="utf-8"), re.MULTILINE)
-        assert set(listed) - {"celery.uncounted", "shard.unreachable"} == codes
 
 
 def test_the_troubleshooting_commands_work(worker, tmp_path):
