@@ -95,6 +95,15 @@ def test_example_runs_cleanly(page, blocks, tmp_path, request):
     assert LEFT_BEHIND.search(done.stderr) is None, done.stderr
 
 
+@pytest.mark.parametrize(
+    "page", sorted(ROOT.glob("docs/messaging/*.md")), ids=lambda page: page.stem
+)
+def test_first_messaging_example_runs_as_a_saved_file(page, tmp_path):
+    """The first example of each messaging guide needs no top-level `await`."""
+    (tmp_path / "example.py").write_text(next(fences(page, "python"))[2], encoding="utf-8")
+    subprocess.run([sys.executable, "-W", "error", "example.py"], check=True, cwd=tmp_path)
+
+
 @pytest.mark.parametrize("target", commands())
 def test_each_documented_make_target_exists(target):
     """Each `make` command in the documentation names a target that exists in the Makefile."""
