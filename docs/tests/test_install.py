@@ -1,5 +1,6 @@
-"""The README's install commands work, and its example then runs outside the checkout."""
+"""The install commands work, and the README's examples then run outside the checkout."""
 
+import re
 import shutil
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from walks import installing
 from wheelhouse import ROOT
 
 README = ROOT / "README.md"
+INSTALL = ROOT / "docs/start/install.md"
 COMMIT = "git init -q && git add . && git -c user.name=test -c user.email= commit -qm test"
 
 
@@ -20,16 +22,19 @@ COMMIT = "git init -q && git add . && git -c user.name=test -c user.email= commi
     "source", [pytest.param("./packages/core", marks=pytest.mark.repeat), "git+"]
 )
 def test_the_readmes_install_commands_work(source, tmp_path):
-    """The README's install commands are run in a fresh virtual environment, from either a checkout
-    or a git URL. The README's example program then runs there, and its job succeeds.
+    """The install commands are run in a fresh virtual environment, from either a checkout or a git
+    URL. The README's three examples then run there as saved files, and print what it says.
     """
     if source == "git+" and shutil.which("git") is None:
         pytest.skip("installing from a git URL: install git to include it")
-    install = next(body for _, _, body in fences(README, "bash") if source in body)
+    page = INSTALL if source == "git+" else README
+    install = next(body for _, _, body in fences(page, "bash") if source in body)
     checkout = tmp_path / "checkout"
     shutil.copytree(ROOT / "packages", checkout / "packages")
     shutil.copy(ROOT / "pyproject.toml", checkout)
-    (tmp_path / "example.py").write_text(next(fences(README, "python"))[2])
+    names = re.findall(r"Save this as `(.+?)`", README.read_text(encoding="utf-8"))
+    for name, (_, _, body) in zip(names, fences(README, "python"), strict=True):
+        (tmp_path / name).write_text(body)
     steps = [
         f"{sys.executable} -m venv venv",
         ". venv/bin/activate",
@@ -38,12 +43,12 @@ def test_the_readmes_install_commands_work(source, tmp_path):
         install,
         f"cd {tmp_path}",
         "rm -rf checkout",
-        next(body for _, _, body in fences(README, "bash") if "example.py" in body),
+        *(body for _, _, body in fences(README, "bash") if body.startswith("python ")),
     ]
     # Without the prebuilt wheels, which would hide a missing URL.
     environment = installing(tmp_path) | {"PIP_FIND_LINKS": "", "REPO": checkout.as_uri()}
     environment |= {"GIT_CONFIG_GLOBAL": "/dev/null"}
     command = ["bash", "-ec", "\n".join(steps)]
     printed = subprocess.check_output(command, cwd=tmp_path, env=environment, text=True)
-    assert "mail about tea" in printed.splitlines()
+    assert {"mail about tea", "ordered tea", "shipped with receipt 7"} <= set(printed.splitlines())
     assert "succeeded" in printed
