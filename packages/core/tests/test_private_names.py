@@ -161,6 +161,20 @@ def test_a_hash_that_attrs_generated_is_recognized(way, cached, monkeypatch):
     assert [Generated, Inherited] == list(filter(_is_hashed_by_attrs, kinds))
 
 
+def test_a_generated_hash_is_recognized_in_a_class_that_reuses_it():
+    """A subclass keeps its base's hash beside its own `__eq__`. Their names end alike."""
+
+    @attrs.frozen
+    class BaseOrder:
+        pass
+
+    @attrs.frozen
+    class Order(BaseOrder):
+        __eq__, __hash__ = object.__eq__, BaseOrder.__hash__
+
+    assert _is_hashed_by_attrs(Order)
+
+
 async def test_the_thread_of_sync_to_async_is_found():
     """The tenant check finds a job's own thread through asgiref's executor."""
     async with ThreadSensitiveContext() as context:
