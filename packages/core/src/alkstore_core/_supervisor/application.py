@@ -30,6 +30,9 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger("alkstore_core.cli._commands.worker")
 
+_IMPORTED_FIRST = ("difflib", "mmap", "secrets", "statistics")
+"""Standard modules that are needed later, and which a project's own files must not shadow."""
+
 
 def load(spec: str) -> App:
     """Import the App at `module:attribute`. The attribute may be dotted.
@@ -53,6 +56,8 @@ def load(spec: str) -> App:
         raise click.UsageError(f"invalid App path {spec!r}: write module:name, such as tasks:app")
     here = str(Path.cwd())
     if here not in sys.path:
+        for standard in _IMPORTED_FIRST:
+            importlib.import_module(standard)
         sys.path.insert(0, here)
     try:
         imported = found = importlib.import_module(module)

@@ -1,6 +1,7 @@
 """`alkstore worker` loads an App, runs the selected handlers and stops on a signal."""
 
 import signal
+import subprocess
 import sys
 from pathlib import Path
 
@@ -218,6 +219,22 @@ def test_a_worker_enters_the_lifespan_of_its_app(do, start, tmp_path):
     out, _ = process.communicate(timeout=30)
 
     assert (0, "left\n") == (process.returncode, out)
+
+
+def test_a_projects_files_do_not_shadow_the_modules_that_a_worker_needs(do, path, tmp_path):
+    """A project has files such as `secrets.py`. Its worker still gets the standard modules."""
+    names = ("difflib", "fractions", "hmac", "mmap", "secrets", "statistics")
+    for name in names:
+        (tmp_path / f"{name}.py").write_text("raise SystemExit(__file__)")
+    (tmp_path / "tasks.py").write_text(f"import {', '.join(names)}\n{APP}")
+    do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
+    # Like the installed command, -P starts without the current folder on the path.
+    command = [sys.executable, "-Pc", "from alkstore_core.cli import main; main()"]
+    arguments = ["worker", "tasks:app", "--burst", "--url", f"sqlite:///{path}"]
+
+    printed = subprocess.check_output([*command, *arguments], cwd=tmp_path, text=True)
+
+    assert printed == "mail to ada\n"
 
 
 @pytest.mark.parametrize(
