@@ -14,6 +14,7 @@ from alkstore_core.spi import OPTIONAL_GROUPS, Session
 
 sys.path.append(str(Path(__file__).parent))
 
+from command_list import with_commands
 from contract_tables import with_tables
 
 project = "alkstore"
@@ -105,6 +106,12 @@ def list_properties(_app: Sphinx, page: str, source: list[str]) -> None:
         source[0] = with_tables(source[0])
 
 
+def list_commands(_app: Sphinx, page: str, source: list[str]) -> None:
+    """Insert the commands as `--help` lists them."""
+    if page == "reference/command-line":
+        source[0] = with_commands(source[0])
+
+
 def insert_changelogs(app: Sphinx, page: str, source: list[str]) -> None:
     """Replace each link to a changelog with its text, because the files are outside the manual."""
 
@@ -123,6 +130,7 @@ def setup(app: Sphinx) -> None:
     """Connect the functions above to Sphinx's events."""
     app.connect("source-read", list_session_methods)
     app.connect("source-read", list_properties)
+    app.connect("source-read", list_commands)
     app.connect("source-read", insert_changelogs)
     app.connect("autodoc-process-signature", qualify)
     app.connect("autodoc-skip-member", skip_member)
