@@ -68,10 +68,11 @@ class Conversing(Checkpoints):
         return run_blocking(context.receive(topic, kind, timeout, close=close, blocks=True))
 
     def publish(self, name: str, value: object) -> None:
-        """Show a value to `TaskRef.get`, from the job's next step, wait or end on.
+        """Publish a value for `TaskRef.get`.
 
-        It is not a checkpoint, and a replay never shows an older value. The value is encoded now,
-        so later changes to it have no effect.
+        The value becomes visible when the job next reaches a step, waits or ends. It is not a
+        checkpoint, and a replay never shows an older value. The value is encoded now, so later
+        changes to it have no effect.
 
         Raises:
             CodecError: The value cannot be stored.
