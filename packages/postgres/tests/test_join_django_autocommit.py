@@ -133,6 +133,55 @@ def test_timeout_is_a_plain_failure_unless_the_session_listens(site, listens):
     assert site.stored() == []
 
 
+@pytest.mark.parametrize("is_then_lost", [False, True])
+def test_cancellation_is_a_plain_failure_if_the_session_still_answers(
+    site, monkeypatch, is_then_lost
+):
+    """Without an answer, it is not known whether the session listens."""
+    execute = _Psycopg.execute
+
+    async def cancel(adapter, request):
+        if request.sql.startswith("INSERT"):
+            if is_then_lost:
+                django.db.connection.connection.close()
+            raise psycopg.errors.QueryCanceled
+        return await execute(adapter, request)
+
+    monkeypatch.setattr(_Psycopg, "execute", cancel)
+
+    assert ("unknown" in site.failure()) == is_then_lost
+
+
+def test_argument_that_cannot_be_sent_is_a_plain_failure(site):
+    """The queue's name does not exist in the connection's encoding."""
+    site.own("SET client_encoding = latin1")
+
+    with pytest.raises(DatabaseError, match="an operation on the database failed"):
+        site.view.run_blocking(site.view.queue("почта").enqueue(1))
+
+
+def test_failed_deallocation_leaves_the_outcome_unknown(site, monkeypatch):
+    """The job has committed when psycopg drops its oldest prepared statement, which may be gone."""
+    execute = _Psycopg.execute
+
+    async def deallocate(adapter, request):
+        await execute(adapter, request)
+        django.db.connection.connection.execute("DEALLOCATE _pg3_0")
+
+    monkeypatch.setattr(_Psycopg, "execute", deallocate)
+
+    assert "unknown" in site.failure()
+    assert len(site.stored()) == 1
+
+
+def test_enqueue_in_a_pipeline_has_a_transaction(site):
+    """A pipeline's errors need not be those of the enqueue."""
+    with django.db.connection.connection.pipeline():
+        assert site.enqueue() == site.stored()
+
+    assert site.sent[-3:] == ["BEGIN", "INSERT", "COMMIT"]
+
+
 def test_lost_connection_leaves_the_outcome_unknown(site):
     """Nothing is retried, and Django is told to check its connection."""
     site.at_commit("PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(9)")

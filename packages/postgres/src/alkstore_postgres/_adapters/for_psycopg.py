@@ -78,6 +78,9 @@ class _Psycopg(PostgresAdapter):
         return op is insert_as_json and not self._in_pipeline()
 
     async def has_rolled_back(self, error: Exception) -> bool:
+        if isinstance(error, psycopg.errors.InvalidSqlStatementName):
+            # With libpq before 17, psycopg may send DEALLOCATE after the statement has committed.
+            return False
         if isinstance(error, (psycopg.errors.QueryCanceled, psycopg.errors.LockNotAvailable)):
             # Only a session that listens can be cancelled after its commit; see `driver.py`.
             with contextlib.suppress(psycopg.Error):
