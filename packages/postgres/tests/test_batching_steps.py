@@ -4,10 +4,14 @@ import asyncio
 import math
 
 import pytest
+from server import sqlalchemy_url
+from sqlalchemy import text
+from sqlalchemy.ext.asyncio import create_async_engine
 from waiting import BLOCKED, until
 
 from alkstore_core import App, DatabaseError, StopToken, current_job
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.failed_writes import not_written
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._connection import batching
 from alkstore_postgres._ops import step_batches
@@ -60,6 +64,44 @@ async def test_each_step_gets_its_own_answer(store, sql):
 
     stored = dict(await sql.fetch(f"SELECT key, value FROM {TABLE} WHERE key LIKE 'step/%'"))
     assert stored == {"step/taken": "0", "step/new": "1", "step/old": "1"}
+
+
+async def test_a_call_with_several_steps_saves_them_all(store, sql):
+    """A batch takes only calls with a single record."""
+    auto = store._runtime.engine.auto
+
+    assert await auto.add_records_in(await auto.read_epoch(), [step("a"), step("b")]) == 2
+
+    assert await sql.fetchval(f"SELECT count(*) FROM {TABLE} WHERE key LIKE 'step/%'") == 2
+
+
+async def test_a_batch_is_limited_in_bytes(store, sql, monkeypatch):
+    """Steps whose values together exceed the limit get separate statements."""
+    monkeypatch.setattr(batching, "MAX_BYTES", 3)
+    save = await saver(store)
+
+    assert await asyncio.gather(save(step("a", "11")), save(step("b", "22"))) == [1, 1]
+
+    assert await sql.fetchval(COMMITS) == 2
+
+
+async def test_the_lock_timeout_ends_with_the_batch(postgres_url):
+    """The next user of the application's connection finds its own setting."""
+    engine = create_async_engine(
+        sqlalchemy_url(postgres_url),
+        pool_size=1,
+        max_overflow=0,
+        connect_args={"server_settings": {"lock_timeout": "77s"}},
+    )
+    try:
+        async with PostgresStore(engine) as store:
+            save = await saver(store)
+            assert await asyncio.gather(save(step("a")), save(step("b"))) == [1, 1]
+            async with engine.connect() as connection:
+                assert await connection.scalar(text(COMMITS)) == 1
+                assert await connection.scalar(text("SHOW lock_timeout")) == "77s"
+    finally:
+        await engine.dispose()
 
 
 async def test_steps_of_another_epoch_are_not_saved(store, sql):
@@ -168,6 +210,23 @@ async def test_a_batch_with_an_unknown_outcome_is_not_sent_again(store, sql):
         await save(step("a"))
 
     assert await sql.fetchval("SELECT last_value FROM tries") == 1
+
+
+async def test_a_step_that_got_no_connection_is_not_tried_again(store, monkeypatch):
+    """A second try would make the caller wait for the pool twice."""
+    auto, tries = store._runtime.engine.auto, []
+    save = await saver(store)
+
+    async def fail(_mode, op, *_args):
+        tries.append(op)
+        raise not_written(DatabaseError("no free connection")) from TimeoutError()
+
+    monkeypatch.setattr(auto, "_on_records", fail)
+
+    with pytest.raises(DatabaseError, match="no free connection"):
+        await save(step("a"))
+
+    assert tries == [step_batches.try_add]
 
 
 @pytest.mark.parametrize("reason", ["pooler", "no set_config", "large", "no step"])
