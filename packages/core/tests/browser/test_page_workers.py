@@ -36,8 +36,7 @@ def workers(served, monkeypatch):
         return [FleetFinding(subject=subject, code="worker.failing", text="why", workers=("bad",))]
 
     monkeypatch.setattr(Fleet, "workers", list_workers)
-    for module in ("_attention", "_named_workers"):
-        monkeypatch.setattr(f"alkstore_core.fleet.{module}.check_setbacks", check)
+    monkeypatch.setattr("alkstore_core.fleet._checks.attention.check_setbacks", check)
     return listed
 
 
