@@ -9,6 +9,9 @@ import pytest
 
 pytestmark = pytest.mark.slow
 
+# These unpack and compile release 0.8, which is slow.
+AGAINST_0_8 = {"django-enqueue", "epochs", "start-up", "steps"}
+
 
 def _bench(*arguments, engine="postgres"):
     command = [sys.executable, "-m", "benchmarks", engine, *arguments]
@@ -21,16 +24,19 @@ def _workloads(engine):
 
 
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("also_on_sqlite", [False, pytest.param(True, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize(
+    "part", ["own", *(pytest.param(p, marks=pytest.mark.repeat) for p in ("shared", "against_0_8"))]
+)
 def test_benchmark_workloads_report_measurements_in_a_tiny_run(
-    tmp_path, server_url, monkeypatch, also_on_sqlite
+    tmp_path, server_url, monkeypatch, part
 ):
     """The benchmark script runs a list of its workloads on Postgres, at a tiny scale. Every
     workload in the list reports a measurement above zero.
     """
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", server_url)
-    shared = _workloads("sqlite")
-    names = {n for n in _workloads("postgres") - {"contract"} if (n in shared) == also_on_sqlite}
+    every, shared = _workloads("postgres") - {"contract"}, _workloads("sqlite")
+    own = every - shared - AGAINST_0_8
+    names = {"own": own, "shared": every & shared, "against_0_8": AGAINST_0_8}[part]
     output = tmp_path / "bench.json"
 
     printed = _bench(

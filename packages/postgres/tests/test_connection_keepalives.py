@@ -163,7 +163,8 @@ async def test_errors_of_a_full_pool_name_the_unreachable_server_first(postgres_
             await store.begin_tx()
         with pytest.raises(DatabaseError, match=r"^cannot connect to the .* a free connection"):
             await store.queue("q").stats()
-        link.cut()
+        # Closing the proxy's end would not do: it repeats its FIN for a minute, as a sign of life.
+        raw._transport.abort()
         await asyncio.gather(query, return_exceptions=True)
 
 
