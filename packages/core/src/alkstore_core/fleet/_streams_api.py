@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Literal
 
@@ -128,6 +127,7 @@ class FleetStreams(FleetAccess):
         keys, session = actions.keys_of(stream, consumer), self._records.reader()
         await actions.saved_offset(session, keys)
         offset = await self._offset_for(keys.stream, to)
+        has_advanced = False
         while True:
             await actions.wait_until_still(self._records, keys, _seconds("timeout", timeout))
             saved = await actions.saved_offset(session, keys)
@@ -137,12 +137,19 @@ class FleetStreams(FleetAccess):
                 )
             count = await self._count(keys.stream, min(saved, offset), max(saved, offset))
             skipped, repeated = (count, 0) if offset > saved else (0, count)
-            with contextlib.suppress(actions.BusyError):  # A worker has just taken the lock.
+            try:
                 if not dry_run:
                     await actions.set_offset(self._records, keys, saved, offset)
-                return ConsumerMove(
-                    previous=saved, offset=offset, skipped=skipped, repeated=repeated
-                )
+            except actions.BusyError:  # A worker has just taken the lock.
+                continue
+            except InvalidArgument:
+                # A worker whose lock has expired can still commit one transaction. If the offset
+                # changes again, something consumes without the lock and would undo the move.
+                if has_advanced:
+                    raise
+                has_advanced = True
+                continue
+            return ConsumerMove(previous=saved, offset=offset, skipped=skipped, repeated=repeated)
 
     @commits_in_steps
     async def remove_consumer(self, stream: str, consumer: str) -> bool:

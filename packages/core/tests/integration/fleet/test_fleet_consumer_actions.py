@@ -395,6 +395,43 @@ async def test_a_late_consumer_saves_its_offset_unless_it_was_moved(desk, fleet,
         await desk.has_handled(*([1, 2, 1, 2, 3] if is_moved else [1, 2, 3]))
 
 
+def save_before_moves(monkeypatch, desk, offsets):
+    """Save one of these offsets just before each attempt to write a move."""
+    set_offset, waiting = consumer_actions.set_offset, list(offsets)
+
+    async def save_and_write(*args):
+        if waiting:
+            await desk.stream.save_offset("ledger", waiting.pop(0))
+        await set_offset(*args)
+
+    monkeypatch.setattr(consumer_actions, "set_offset", save_and_write)
+
+
+async def test_a_move_follows_the_last_commit_of_a_late_consumer(desk, fleet, monkeypatch):
+    """A worker whose lock has expired commits during the move, which counts that event too."""
+    first, second = await desk.publish(1, 2)
+    await desk.stream.save_offset("ledger", first)
+    save_before_moves(monkeypatch, desk, [second])
+
+    move = await fleet.move_consumer(*NAMES, "start")
+
+    assert ConsumerMove(previous=second, offset=0, skipped=0, repeated=2) == move
+    assert 0 == await desk.stream.get_offset("ledger")
+
+
+@in_memory
+async def test_a_consumer_that_keeps_advancing_is_not_moved(desk, fleet, monkeypatch):
+    """Code that consumes without the lock would undo the move."""
+    first, second, third = await desk.publish(1, 2, 3)
+    await desk.stream.save_offset("ledger", first)
+    save_before_moves(monkeypatch, desk, [second, third])
+
+    with pytest.raises(InvalidArgument, match=f"now at offset {third}, not {second}"):
+        await fleet.move_consumer(*NAMES, "start")
+
+    assert third == await desk.stream.get_offset("ledger")
+
+
 @pytest.mark.usefixtures("frozen")
 async def test_a_late_transaction_does_not_overwrite_a_move(desk, fleet, clock, monkeypatch):
     """A consumer that freezes just before an event's transaction follows a move made meanwhile."""
