@@ -84,7 +84,11 @@ class Engine(Harness):
 """
 
 IDS = ["fake.first", "fake.second", "fake.third", "other.last"]
-CORE = "alkstore-core>=0.8.0,<0.9"
+MAJOR, MINOR = map(int, distribution("alkstore-core").version.split(".")[:2])
+CONTRACT, NEXT = f"{MAJOR}.{MINOR}", f"{MAJOR}.{MINOR + 1}"
+BREAKING = f"{MAJOR + 1}.0" if MAJOR else NEXT
+"""The first version of core that an engine must not allow."""
+CORE = f"alkstore-core>={CONTRACT}.0,<{NEXT}"
 
 
 def record(where, name, version, metadata=""):

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 
 import psutil
 import pytest
-from fake_kit import ENGINE, IDS, install_kit
+from fake_kit import BREAKING, CONTRACT, ENGINE, IDS, NEXT, install_kit
 from rich.console import Console
 
 from alkstore_contract._report import render as show
@@ -59,7 +59,7 @@ def test_a_correct_engine_conforms(place):
     assert ALL_HELD == states(report)
     canonical = report["canonical"]
     assert "conforms" == canonical["verdict"]
-    assert "0.8" == canonical["contract"]
+    assert canonical["contract"] == CONTRACT
     assert 64 == len(canonical["suite"]["digest"])
     assert ("fake-engine", "1.0") == (canonical["engine"]["name"], canonical["engine"]["version"])
     assert 64 == len(canonical["engine"]["digest"])
@@ -302,14 +302,14 @@ def test_python_without_assertions_is_refused(place):
     [
         "alkstore-core",
         "alkstore-core>=0.1.0",
-        "alkstore-core>=0.8,<0.10",
-        "alkstore-core<0.9",
-        "alkstore-core>=0.9,<0.10",
-        "alkstore-core>=0.8,<1,!=0.9.*",
+        f"alkstore-core>={CONTRACT},<={BREAKING}",
+        f"alkstore-core<{NEXT}",
+        f"alkstore-core~={NEXT}.0",
+        f"alkstore-core>={CONTRACT},<9,!={BREAKING}.*",
         None,
     ],
 )
-@pytest.mark.repeat_on("0.1.0|core<|>=0.9")
+@pytest.mark.repeat_on("0.1.0|core<|~=")
 def test_an_unpinned_core_makes_the_run_incomplete(place, core):
     """An engine's dependency on alkstore-core does not identify a contract version, for example
     because it has no version range. `alkstore-contract run` exits with 3 (incomplete), and gives
@@ -321,11 +321,11 @@ def test_an_unpinned_core_makes_the_run_incomplete(place, core):
     assert "alkstore-core" in reason
 
 
-@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.8.0,<0.9", "Alkstore_Core==0.8.*"])
+@pytest.mark.parametrize(
+    "core", [f"alkstore-core[sql]>={CONTRACT}.0,<{NEXT}", f"Alkstore_Core=={CONTRACT}.*"]
+)
 def test_a_core_pin_may_be_spelled_in_several_ways(place, core):
-    """An engine pins alkstore-core as `alkstore-core[sql]>=0.8.0,<0.9` or as
-    `Alkstore_Core==0.8.*`. `alkstore-contract run` accepts both spellings and exits with 0.
-    """
+    """`alkstore-contract run` accepts an extra, a wildcard and another spelling of the name."""
     place.engine(core=core)
     place.run(check=0)
 
@@ -603,7 +603,7 @@ def test_the_markdown_report_shows_the_results(place):
     place.engine(NAMED.format(then="raise ValueError('a | b')"))
     place.cli("run", "fake_engine:Engine", "--markdown", "page.md", check=1)
     page = (place.work / "page.md").read_text()
-    assert page.startswith("# fake-engine 1.0, contract 0.8\n\n**does not conform.**\n")
+    assert page.startswith(f"# fake-engine 1.0, contract {CONTRACT}\n\n**does not conform.**\n")
     assert "| fake | 2 | 1 | 0 |" in page
     assert "| durability | volatile |" in page
     told = "failed: ValueError: a \\| b; expected: The second holds three times."

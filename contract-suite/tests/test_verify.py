@@ -4,7 +4,7 @@ import json
 import shutil
 
 import pytest
-from fake_kit import SUITE, install_kit
+from fake_kit import CONTRACT, NEXT, SUITE, install_kit
 
 from alkstore_contract._report.schema import ReportError, read
 
@@ -37,7 +37,8 @@ def test_a_matching_report_is_verified(place, report):
     """An engine passes the contract suite, and nothing changes afterwards.
     `alkstore-contract verify` accepts the report of that run.
     """
-    assert "fake-engine 1.0, contract 0.8: verified" in place.cli("verify", report, check=0)[1]
+    _, said = place.cli("verify", report, check=0)
+    assert f"fake-engine 1.0, contract {CONTRACT}: verified" in said
 
 
 def test_a_report_can_ship_inside_the_package(place, report):
@@ -156,12 +157,12 @@ def test_an_engine_that_no_longer_pins_core_is_rejected(place, report):
 
 
 def test_a_report_for_another_contract_version_is_rejected(place, report):
-    """A conformance report is edited to name contract version 0.9, but the installed engine
-    implements 0.8. `alkstore-contract verify` rejects the report, and names both versions.
+    """A conformance report is edited to name a later contract version than the installed engine
+    implements. `alkstore-contract verify` rejects the report, and names both versions.
     """
-    edit(report, lambda r: r["canonical"].update(contract="0.9"))
+    edit(report, lambda r: r["canonical"].update(contract=NEXT))
     _, said = place.cli("verify", report, check=1)
-    assert "The report is for contract 0.9; the installed engine implements contract 0.8." in said
+    assert f"is for contract {NEXT}; the installed engine implements contract {CONTRACT}." in said
 
 
 def test_a_report_from_another_build_of_the_suite_is_rejected(place, report, tmp_path):
