@@ -6,6 +6,8 @@ import contextlib
 import io
 import sys
 
+from alkstore_core.cli._errors import NotWritten
+
 
 def buffer_by_line() -> None:
     """Make the standard streams line-buffered, even if they are files or pipes."""
@@ -21,12 +23,22 @@ def buffer_by_line() -> None:
 
 
 def _defer_errors(stream: io.TextIOWrapper) -> None:
-    """Leave write errors to `flush`, or a closed pipe would fail every job that prints."""
-    write = stream.write
+    """Raise a write error only when a block-buffered stream would: once for each full buffer.
+
+    Otherwise a closed pipe would fail every job that prints a line. A job that prints a whole
+    report still fails, so that it is not acknowledged without its output.
+    """
+    write, unwritten = stream.write, 0
 
     def write_quietly(text: str, /) -> int:
-        with contextlib.suppress(OSError):
+        nonlocal unwritten
+        try:
             write(text)
+        except (OSError, NotWritten):
+            unwritten += len(text)
+            if unwritten >= io.DEFAULT_BUFFER_SIZE:
+                unwritten = 0
+                raise
         return len(text)
 
     stream.write = write_quietly  # type: ignore[method-assign]

@@ -6,6 +6,7 @@ import logging
 import os
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -31,6 +32,24 @@ def charge() -> None:
     with contextlib.suppress(OSError):
         os.write(1, b"unbuffered ")
     raise ValueError("card declined")
+"""
+REPORTS = """
+import contextlib, io, sys
+from alkstore_core import App
+
+@contextlib.asynccontextmanager
+async def lifespan(store):
+    for lines in (1, 50_000, 2):
+        await report.enqueue(lines)
+    yield
+
+app = App(lifespan=lifespan)
+
+@app.task(name="report", max_attempts=1)
+def report(lines: int) -> None:
+    for number in range(lines):
+        print(number)
+    print("done", lines, file=sys.stderr)
 """
 MANAGE = """
 import os
@@ -89,6 +108,21 @@ def test_a_closed_pipe_does_not_fail_a_job_that_prints(start, tmp_path, wrapping
 
     assert "card declined" in worker.stderr.read()
     assert worker.wait() == 141
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /dev/full")
+@pytest.mark.parametrize("wrapping", ["", "sys.stdout = io.TextIOWrapper(sys.stdout.buffer)"])
+def test_a_full_disk_fails_only_the_job_that_prints_a_report(start, tmp_path, wrapping):
+    """The jobs before and after it print one line, which Python would have buffered."""
+    (tmp_path / "reports.py").write_text(REPORTS + wrapping)
+    with Path("/dev/full").open("w") as full:
+        worker = start("worker", "reports:app", "--burst", "--concurrency=1", stdout=full)
+
+    log = worker.stderr.read()
+
+    assert [line for line in log.splitlines() if line.startswith("done")] == ["done 1", "done 2"]
+    assert "No space left" in log
 
 
 @pytest.mark.slow
