@@ -186,14 +186,14 @@ def test_shards_given_as_store_objects_work_like_urls(shop, tmp_path):
 
 
 def test_doctor_names_an_unreachable_shard(shop, urls):
-    """It is a warning, since the main store works. With `--shard`, the others are not opened."""
+    """A check of the main store still passes. With `--shard`, the others are not opened."""
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         down = f"postgresql://shop@127.0.0.1:{closed.getsockname()[1]}/us"
         shop.app = App(urls[None], shards={"eu": urls["eu"], "us": down, "t": "mem://"})
         (found,) = [each for each in cli("doctor --json")["findings"] if "shard" in each["code"]]
         assert found["message"].startswith("shard 'us' is unreachable")
-        cli("doctor --strict", 1)
+        assert "shard 'us' is unreachable" in cli("doctor --strict")
         assert "unreachable" not in cli("doctor --shard main")
 
 

@@ -106,13 +106,13 @@ async def _examine(url: str | None, bounds: Bounds) -> Sequence[Result]:
 
 
 async def _try_shard(app: App, name: str) -> Result | None:
-    """Report it if a shard that is not being checked is unreachable."""
+    """Mention a shard that is unreachable. That must not fail a check of the main store."""
     try:
         await probe(url_of(app, name))
     except click.UsageError:
         pass  # No command can open it, as when it is in memory.
     except Exception as error:  # noqa: BLE001 - it must not hide the main store's results.
-        return Result("shard.unreachable", "warning", f"shard {name!r} is unreachable: {error}")
+        return Result("shard.unreachable", "info", f"shard {name!r} is unreachable: {error}")
     return None
 
 
