@@ -40,7 +40,7 @@ def restore_zones(value: Any, zones: Zones | None, fresh: object = None) -> Any:
     """Give the times in a value that has just been decoded their described zones, and return it.
 
     A zone of another library, such as dateutil, is taken from the same place in `fresh`. A time
-    keeps its offset if its zone is unknown here, or would make it another time.
+    keeps its offset if its zone is unknown here, would make it another time, or cannot be set.
     """
     if not zones:
         return value
@@ -56,7 +56,10 @@ def restore_zones(value: Any, zones: Zones | None, fresh: object = None) -> Any:
             return _in_zone(moment, ZoneInfo(key) if key else others[path], text)
         return moment
 
-    return _map_times(value, restore)
+    try:
+        return _map_times(value, restore)
+    except Exception:  # noqa: BLE001 - the application's container may refuse a copy or a change.
+        return value
 
 
 def _in_zone(moment: _Time, zone: tzinfo | None, text: str) -> _Time:

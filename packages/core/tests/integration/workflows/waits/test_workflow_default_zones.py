@@ -9,6 +9,7 @@ from datetime import UTC, datetime, timedelta, timezone, tzinfo
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
+import attrs
 import pydantic
 import pytest
 from flow_rig import on_memory
@@ -178,3 +179,20 @@ async def test_a_constructor_that_needs_the_zone_gets_a_warning(site, caplog, ho
     value, _ = await received(site, how, InUtc, {})
     assert (value.due.astimezone(BERLIN).hour == 9) == converts
     assert ("sees only the offset" in caplog.text) != converts
+
+
+@on_memory
+@both_ways
+async def test_a_time_in_a_read_only_container_keeps_its_offset(site, how):
+    """The value is still delivered."""
+
+    class ReadOnly(dict):
+        def clear(self):
+            raise TypeError("read-only")
+
+    @attrs.define
+    class Stamps:
+        at: dict[str, datetime] = attrs.field(factory=lambda: {"sent": WINTER}, converter=ReadOnly)
+
+    for each in await received(site, how, Stamps, {}):
+        assert each.at["sent"].isoformat() == WINTER.isoformat()
