@@ -7,8 +7,9 @@ from types import SimpleNamespace
 import pytest
 from sqlalchemy import Engine, event, text
 
-from alkstore_core import DatabaseError, InvalidArgument, open_store
+from alkstore_core import DatabaseError, InvalidArgument, StopToken, StreamEvent, open_store
 from alkstore_core.sync import SyncStore
+from alkstore_core.worker import Consumer
 from alkstore_sqlite import SqliteOpts, SqliteStore, _foreign_keys
 
 ENFORCING = SqliteOpts(foreign_keys=True)
@@ -54,6 +55,23 @@ async def test_cascades_run_only_on_request(path, caplog, query, cards, logged):
         await execute(store, DELETE)
         await execute(store, DELETE)
     assert (outside(path), warnings(caplog)) == (cards, logged)
+
+
+async def test_a_consumers_own_save_does_not_warn(path, caplog):
+    """The store watches that transaction's savepoints, which is no use of `tx.connection`."""
+    outside(path, TABLES)
+    stop = StopToken()
+
+    async def save(_: int, event: StreamEvent):
+        async with store.transaction() as tx:
+            await tx.save_offset_tx("orders", "ledger", event.offset)
+        stop.stop()
+
+    async with open_store(f"sqlite:///{path}") as store:
+        offset = await store.stream("orders").publish(1)
+        await Consumer(store, "orders", "ledger", save).run(stop)
+        assert await store.stream("orders").get_offset("ledger") == offset
+    assert warnings(caplog) == 0
 
 
 def test_a_synchronous_transaction_cascades(path):
