@@ -189,6 +189,14 @@ async def test_event_or_marker_sets_keepalives_for_its_transaction(store, postgr
     assert [*[OURS] * 4, None, None] == await seen()
 
 
+async def test_keepalives_can_be_turned_off_for_joined_transactions(postgres_url, sql, seen):
+    """`keepalives=0` in the store's URL also leaves the application's connection alone."""
+    async with PostgresStore(postgres_url + "?keepalives=0") as store, sql.transaction():
+        await store.join(sql).publish_tx("orders", 1)
+        await sql.execute(NOTE)
+    assert await seen() == [None]
+
+
 @pytest.mark.parametrize("name", ["idle", "interval", "count"])
 async def test_users_keepalives_stay(store, sql, name):
     """If the user has set one of the three, all keep their values."""
