@@ -32,13 +32,16 @@ def _defer_errors(stream: io.TextIOWrapper) -> None:
 
     def write_quietly(text: str, /) -> int:
         nonlocal unwritten
+        unwritten += len(text)  # Only the write that ends a line can fail.
         try:
             write(text)
         except (OSError, NotWritten):
-            unwritten += len(text)
             if unwritten >= io.DEFAULT_BUFFER_SIZE:
                 unwritten = 0
                 raise
+        else:
+            if "\n" in text:
+                unwritten = 0
         return len(text)
 
     stream.write = write_quietly  # type: ignore[method-assign]

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import io
 import logging
 import os
 import subprocess
@@ -11,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from alkstore_core import App, StopToken
+from alkstore_core.cli._line_buffering import buffer_by_line
 from alkstore_core.support.logs import LOOP_LOGGER
 from alkstore_core.worker import Worker
 
@@ -39,7 +41,7 @@ from alkstore_core import App
 
 @contextlib.asynccontextmanager
 async def lifespan(store):
-    for lines in (1, 50_000, 2):
+    for lines in (1, 200, 2):
         await report.enqueue(lines)
     yield
 
@@ -47,8 +49,8 @@ app = App(lifespan=lifespan)
 
 @app.task(name="report", max_attempts=1)
 def report(lines: int) -> None:
-    for number in range(lines):
-        print(number)
+    for _ in range(lines):
+        print("x" * (io.DEFAULT_BUFFER_SIZE // 70))
     print("done", lines, file=sys.stderr)
 """
 MANAGE = """
@@ -174,3 +176,27 @@ def test_app_run_enables_loggers_before_and_after_its_lifespan(path, monkeypatch
     asyncio.run(app.run(burst=True, signals=False))
 
     assert not logger.disabled
+
+
+def test_written_lines_do_not_count_towards_a_full_buffer(monkeypatch):
+    """After much output, the first line that a full disk refuses still fails no job."""
+
+    class Disk(io.BytesIO):
+        is_full = False
+
+        def write(self, data):
+            if self.is_full:
+                raise OSError("no space")
+            return super().write(data)
+
+    stream = io.TextIOWrapper(disk := Disk(), encoding="utf-8")
+    with monkeypatch.context() as patch:
+        for name in ("__stdout__", "stdout", "stderr"):
+            patch.setattr(sys, name, stream)
+        buffer_by_line()
+    stream.write("x" * io.DEFAULT_BUFFER_SIZE + "\n")
+    disk.is_full = True
+
+    assert stream.write("short\n") == 6
+    with pytest.raises(OSError, match="no space"):
+        stream.write("x" * io.DEFAULT_BUFFER_SIZE + "\n")
