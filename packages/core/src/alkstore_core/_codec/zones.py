@@ -56,10 +56,7 @@ def restore_zones(value: Any, zones: Zones | None, fresh: object = None) -> Any:
             return _in_zone(moment, ZoneInfo(key) if key else others[path], text)
         return moment
 
-    try:
-        return _map_times(value, restore)
-    except Exception:  # noqa: BLE001 - the application's container may refuse a copy or a change.
-        return value
+    return _map_times(value, restore)
 
 
 def _in_zone(moment: _Time, zone: tzinfo | None, text: str) -> _Time:
@@ -106,9 +103,7 @@ def _map_times(value: Any, change: Callable[[str, _Time], _Time], path: str = "$
         pairs = list(value.items())
         items = [_map_times(pair, change, f"{path}.{pair[0]}") for pair in pairs]
         if any(map(operator.is_not, items, pairs)):
-            value = copy.copy(value)
-            value.clear()
-            value.update(dict(items))
+            return _with_items(value, items)
     elif isinstance(value, list | tuple | deque | set | frozenset):
         is_set = isinstance(value, set | frozenset)
         items = [
@@ -120,9 +115,18 @@ def _map_times(value: Any, change: Callable[[str, _Time], _Time], path: str = "$
 
 
 def _with_items(container: Any, items: list[Any]) -> Any:
-    if isinstance(container, deque):
-        return deque(items, container.maxlen)
-    return getattr(container, "_make", type(container))(items)
+    """Return a copy with other items, or the container itself if its class refuses that."""
+    try:
+        if isinstance(container, dict):
+            changed = copy.copy(container)
+            changed.clear()
+            changed.update(dict(items))
+            return changed
+        if isinstance(container, deque):
+            return deque(items, container.maxlen)
+        return getattr(container, "_make", type(container))(items)
+    except Exception:  # noqa: BLE001 - such as a read-only subclass
+        return container
 
 
 def _assign(record: Any, name: str, value: object) -> None:

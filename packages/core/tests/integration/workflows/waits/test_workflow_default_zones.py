@@ -184,7 +184,7 @@ async def test_a_constructor_that_needs_the_zone_gets_a_warning(site, caplog, ho
 @on_memory
 @both_ways
 async def test_a_time_in_a_read_only_container_keeps_its_offset(site, how):
-    """The value is still delivered."""
+    """The value is still delivered, and its other times keep their zones."""
 
     class ReadOnly(dict):
         def clear(self):
@@ -193,6 +193,8 @@ async def test_a_time_in_a_read_only_container_keeps_its_offset(site, how):
     @attrs.define
     class Stamps:
         at: dict[str, datetime] = attrs.field(factory=lambda: {"sent": WINTER}, converter=ReadOnly)
+        later: datetime = attrs.field(factory=now)
 
     for each in await received(site, how, Stamps, {}):
         assert each.at["sent"].isoformat() == WINTER.isoformat()
+        assert each.later.tzinfo is BERLIN
