@@ -50,7 +50,7 @@ def restore_zones(value: Any, zones: Zones | None, fresh: object = None) -> Any:
         if _has_zone(moment) or (saved := zones.get(_place(path, moment))) is None:
             return moment
         text, key, name = saved
-        with contextlib.suppress(KeyError, ValueError, OverflowError):
+        with contextlib.suppress(KeyError, ValueError, OverflowError, OSError):
             if name is not None and (offset := moment.utcoffset()) is not None:
                 return _in_zone(moment, timezone(offset, name), text)
             return _in_zone(moment, ZoneInfo(key) if key else others[path], text)
@@ -124,7 +124,9 @@ def _with_items(container: Any, items: list[Any]) -> Any:
             return changed
         if isinstance(container, deque):
             return deque(items, container.maxlen)
-        return getattr(container, "_make", type(container))(items)
+        changed = getattr(container, "_make", type(container))(items)
+        # The constructor of a subclass may take something other than a list of items.
+        return changed if {*map(id, changed)} == {*map(id, items)} else container
     except Exception:  # noqa: BLE001 - such as a read-only subclass
         return container
 
@@ -134,4 +136,5 @@ def _assign(record: Any, name: str, value: object) -> None:
     if name in (getattr(record, "__pydantic_private__", None) or ()):
         record.__pydantic_private__[name] = value
     else:
-        object.__setattr__(record, name, value)
+        with contextlib.suppress(Exception):  # The field may be a property that refuses it.
+            object.__setattr__(record, name, value)

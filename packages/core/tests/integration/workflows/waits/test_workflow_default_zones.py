@@ -198,3 +198,70 @@ async def test_a_time_in_a_read_only_container_keeps_its_offset(site, how):
     for each in await received(site, how, Stamps, {}):
         assert each.at["sent"].isoformat() == WINTER.isoformat()
         assert each.later.tzinfo is BERLIN
+
+
+@on_memory
+@both_ways
+async def test_a_time_that_cannot_be_set_leaves_the_other_defaults_alone(site, how):
+    """The value is still delivered, and the replay gets the same one."""
+
+    @dataclasses.dataclass
+    class Order:
+        due: datetime = dataclasses.field(
+            init=False, default=property(lambda order: order.at + timedelta(1))
+        )
+        at: datetime = dataclasses.field(default_factory=now)
+        id: uuid.UUID = dataclasses.field(default_factory=uuid.uuid4)
+
+    first, replayed = await received(site, how, Order, {})
+    assert replayed == first
+    assert first.at.tzinfo is replayed.at.tzinfo is BERLIN
+
+
+class Spread(tuple):
+    """Takes each item as an argument."""
+
+    __slots__ = ()
+
+    def __new__(cls, *items):
+        return super().__new__(cls, items)
+
+
+class Picky(Spread):
+    """Takes only times."""
+
+    __slots__ = ()
+
+    def __new__(cls, *items):
+        if not all(isinstance(each, datetime) for each in items):
+            raise ValueError("not a time")
+        return super().__new__(cls, *items)
+
+
+@pytest.mark.parametrize("kind", [Spread, Picky])
+def test_a_container_with_another_constructor_keeps_its_items(kind):
+    """Its times keep their offsets, and those outside it get their zones."""
+    fixed = datetime.fromisoformat(WINTER.isoformat())
+    zones = describe_zones([kind(WINTER), WINTER])
+
+    container, other = restore_zones([kind(fixed), fixed], zones)
+
+    assert container == (fixed,)
+    assert other.tzinfo is BERLIN
+
+
+def test_a_zone_that_cannot_be_read_leaves_the_offset():
+    """The file system refuses a name of this length."""
+    fixed = datetime.fromisoformat(WINTER.isoformat())
+    zones = {place: [text, "x" * 300, None] for place, (text, *_) in describe_zones(WINTER).items()}
+
+    assert restore_zones(fixed, zones) is fixed
+
+
+def test_a_dictionary_is_copied_before_it_gets_its_zones():
+    """The application may share it between values, as it does a constant."""
+    fixed = datetime.fromisoformat(WINTER.isoformat())
+    shared = {"at": fixed}
+
+    assert restore_zones(shared, describe_zones({"at": WINTER}))["at"].tzinfo is BERLIN
+    assert shared["at"] is fixed
