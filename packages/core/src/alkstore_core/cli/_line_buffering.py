@@ -32,7 +32,8 @@ def _defer_errors(stream: io.TextIOWrapper) -> None:
 
     def write_quietly(text: str, /) -> int:
         nonlocal unwritten
-        unwritten += len(text)  # Only the write that ends a line can fail.
+        # Only the write that ends a line can fail, so count the bytes of the others too.
+        unwritten += len(bytes(text, stream.encoding, "replace"))
         try:
             write(text)
         except (OSError, NotWritten):
@@ -40,7 +41,7 @@ def _defer_errors(stream: io.TextIOWrapper) -> None:
                 unwritten = 0
                 raise
         else:
-            if "\n" in text:
+            if "\n" in text or "\r" in text:
                 unwritten = 0
         return len(text)
 

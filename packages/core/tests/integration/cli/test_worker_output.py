@@ -178,8 +178,9 @@ def test_app_run_enables_loggers_before_and_after_its_lifespan(path, monkeypatch
     assert not logger.disabled
 
 
-def test_written_lines_do_not_count_towards_a_full_buffer(monkeypatch):
-    """After much output, the first line that a full disk refuses still fails no job."""
+@pytest.mark.parametrize("end", ["\n", "\r"])
+def test_only_unwritten_bytes_count_towards_a_full_buffer(monkeypatch, end):
+    """After much output, a full disk fails a job only once for each buffer that it refuses."""
 
     class Disk(io.BytesIO):
         is_full = False
@@ -194,9 +195,12 @@ def test_written_lines_do_not_count_towards_a_full_buffer(monkeypatch):
         for name in ("__stdout__", "stdout", "stderr"):
             patch.setattr(sys, name, stream)
         buffer_by_line()
-    stream.write("x" * io.DEFAULT_BUFFER_SIZE + "\n")
+    stream.write("x" * io.DEFAULT_BUFFER_SIZE + end)
     disk.is_full = True
 
     assert stream.write("short\n") == 6
     with pytest.raises(OSError, match="no space"):
-        stream.write("x" * io.DEFAULT_BUFFER_SIZE + "\n")
+        stream.write("é" * (io.DEFAULT_BUFFER_SIZE // 2 - 4) + ".\n")  # Exactly the rest
+    assert stream.write("short\n") == 6
+    with pytest.raises(TypeError):
+        stream.write(b"bytes")
