@@ -37,6 +37,7 @@ def simulate(*arguments, module="simulator", status=0, **environment):
         ("mem", 200, 8, "--branches --always switch"),
         ("mem", 0, 7, "--holds"),
         ("mem", 40, 4, "--consumers"),
+        ("mem", 2, 1, "--consumers"),  # A worker commits late, during a move.
         pytest.param("mem", 8, 33, "--holds", marks=pytest.mark.repeat),
         ("sqlite", 50, 3, "--holds"),
         ("postgres", 60, 3, "--holds"),

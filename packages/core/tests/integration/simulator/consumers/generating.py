@@ -55,7 +55,7 @@ def generate_consumers(seed, *_features):
     }
     if seed % 7 == 5:  # This draws no number, so that other seeds keep their scenarios.
         consumers["c0"]["style"] = "saving"
-    return {
+    scenario = {
         "seed": seed,
         "tasks": {CONSUMERS: consumers},
         "lease": lease,
@@ -63,3 +63,17 @@ def generate_consumers(seed, *_features):
         "latency": rng.choice([0.002, 0.02]),
         "events": [each for _ in range(7) for each in episode(rng.choice(list(consumers)))],
     }
+    if seed % 11 == 2:
+        consumers["c0"]["style"] = "tx"
+        scenario["workers"] = [{}]  # A second worker would take the lock before the move does.
+        scenario["events"][:0] = _late_commit(lease)
+    return scenario
+
+
+def _late_commit(lease):
+    """Freeze a commit until its consumer's lock expires, and let it finish during a move."""
+    return [
+        {"do": "publish", "fates": ["ok", "slow"]},
+        {"do": "trap", "effect": "freeze", "leader": "c0", "seconds": lease + 5, "after": 0.6},
+        {"do": "move", "target": "c0", "to": "start", "after": lease + 3},
+    ]

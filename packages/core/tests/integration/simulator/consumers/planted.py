@@ -23,6 +23,8 @@ BUGS = [
     # A move does not wait for the last save, or a process saves after it has lost its lease.
     ("move stays", 41, follow, "await _save(context)", "pass"),
     ("move stays", 107, Offsets.lock, "raise MovedError", "pass"),
+    # A move gives up when a worker whose lock has expired commits once more.
+    ("late commit", 2, FleetStreams.move_consumer, "if has_advanced", "if True"),
     ("repeated skip", 4, actions.skip, "return False", "return True"),
     ("no loss", 3, actions.skip, "keys.name, offset)", "keys.name, offset + 1)"),
     ("keep_unread", 1, FleetStreams.trim_stream, "min([", "max(["),

@@ -177,11 +177,18 @@ class _Events(Events):
 
     async def _act(self, method, name, *args):
         """Call a method of `Fleet` for a consumer. Return `None` if it refuses."""
-        action = getattr(self._fleet, method)
+
+        async def act():
+            try:
+                return await getattr(self._fleet, method)(STREAM, name, *args)
+            except InvalidArgument as error:
+                # Only a handler that saves its own offset can keep advancing without the lock.
+                if "is now at offset" in str(error) and self.consumers[name]["style"] != "saving":
+                    self._history.violate("late commit", str(error))
+                raise
+
         try:
-            done = await self.request(
-                f"{method} {name} {args}", lambda: action(STREAM, name, *args)
-            )
+            done = await self.request(f"{method} {name} {args}", act)
         except InvalidArgument as error:
             return self._history.note(f"client: {method} is refused: {error}")
         return done.answer
