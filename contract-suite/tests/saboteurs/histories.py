@@ -19,9 +19,9 @@ async def _second_job_of_a_transaction(real, queue, payloads, spec, **wake):
     return await real.insert_jobs(queue, payloads, spec, **wake)
 
 
-async def _every_eighth_is_lost(real, topics):
+async def _lost_from_the_eighth(real, topics):
     real.notes["notified"] = real.notes.get("notified", 0) + 1
-    if real.notes["notified"] % 8:
+    if real.notes["notified"] < 8:
         await real.signal(topics)
 
 
@@ -74,11 +74,12 @@ SABOTEURS = {
         stateful=True,
     ),
     "histories.notify": Saboteur(
-        primitive("signal", _every_eighth_is_lost),
+        primitive("signal", _lost_from_the_eighth),
         also={
             "notify.many_channels": "it notifies eight channels and more",
             "notify.none_missed": "it notifies as often",
             "notify.readable": "it does, too",
+            "receivers.level": "it notifies as often",
         },
         stateful=True,
     ),

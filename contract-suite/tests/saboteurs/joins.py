@@ -8,6 +8,7 @@ from types import SimpleNamespace
 from sabotage import Saboteur, code, core, harness, op
 
 from alkstore_core import CodecError, DatabaseError
+from alkstore_core.sql.join import JoinedTx
 from alkstore_core.sql.session import SqlSession
 
 
@@ -65,9 +66,8 @@ async def _refusal_rolls_back(real, self, *args):
     try:
         return await real(self, *args)
     except CodecError:
-        target = getattr(getattr(self, "_owner", None), "_target", None)
-        if target is not None:
-            undone = target.rollback()
+        if isinstance(self, JoinedTx):
+            undone = self._owner.target.rollback()
             if undone is not None:
                 await undone
         raise

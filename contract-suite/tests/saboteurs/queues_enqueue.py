@@ -170,6 +170,7 @@ SABOTEURS = {
             lambda spec, data: evolve(spec, visibility_timeout_s=60) if len(data) > 1 else spec,
             where="tx",
         ),
+        also={"transactions.enqueue.handle": "it checks the options of a batch too"},
         stateful=True,
     ),
     "queues.enqueue_many.order": Saboteur(

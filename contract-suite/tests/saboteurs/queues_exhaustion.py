@@ -5,6 +5,7 @@ from rowops import run
 from sabotage import Saboteur, arguments, constant, core, primitive
 
 from alkstore_core import JobState
+from alkstore_core._runtime.claim import _release_unseen
 from alkstore_core.spi import Claim
 from alkstore_core.sql.ops.dead_letters import bury_ids
 
@@ -57,7 +58,7 @@ def _stranded(several):
 
 
 def _not_begun(real, self, coroutine, *args, **kwargs):
-    if coroutine.__name__ == "_give_back":
+    if coroutine.cr_code is _release_unseen.__code__:
         coroutine.close()
         return None
     return real(self, coroutine, *args, **kwargs)

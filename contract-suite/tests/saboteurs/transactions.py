@@ -50,8 +50,10 @@ def _one_at_a_time(real, self):
 SABOTEURS = {
     "transactions.arguments": Saboteur(
         core(
-            "_store.requests:publish_with_key",
-            lambda real, stream, key, *rest: real(stream, "None" if key is None else key, *rest),
+            "_store.tx_methods:TxOps.publish_with_key_tx",
+            lambda real, self, stream, key, *rest: real(
+                self, stream, "None" if key is None else key, *rest
+            ),
         )
     ),
     "transactions.batches": Saboteur(
@@ -65,6 +67,7 @@ SABOTEURS = {
             "queues.stamps.tx": "it enqueues two jobs at once",
             "scheduler.lost": "two boundaries are fired at once",
             "scheduler.takeover": "two boundaries are fired at once",
+            "transactions.enqueue.handle": "it enqueues two jobs at once",
         },
         stateful=True,
     ),
