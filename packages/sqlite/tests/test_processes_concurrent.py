@@ -2,6 +2,7 @@
 
 import asyncio
 import collections
+import os
 import random
 
 import pytest
@@ -10,6 +11,7 @@ from alkstore_sqlite import SqliteStore
 
 PRODUCERS = 4
 WORKERS = 6
+TIMEOUT_S = 900 if os.environ.get("ALKSTORE_TEST_FULL") else 240
 
 
 class Tally:
@@ -51,7 +53,7 @@ async def start_worker(spawn, path, clock, number, form):
     return worker
 
 
-@pytest.mark.timeout(240)
+@pytest.mark.timeout(TIMEOUT_S)
 @pytest.mark.slow
 async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, scaled):
     """Four processes enqueue jobs into one SQLite file, while six worker processes claim them in
@@ -66,7 +68,7 @@ async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, sc
     producers = await start_producers(spawn, path, each)
 
     following = [asyncio.create_task(tally.follow(child)) for child in producers + workers]
-    async with asyncio.timeout(100):
+    async with asyncio.timeout(scaled(100, 600)):
         await tally.all_handled.wait()
     for worker in workers:
         worker.hang_up()
@@ -80,7 +82,7 @@ async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, sc
     assert "ok" == integrity()
 
 
-@pytest.mark.timeout(240)
+@pytest.mark.timeout(TIMEOUT_S)
 @pytest.mark.slow
 async def test_killed_workers_lose_no_job(path, spawn, shared_clock, integrity, scaled):
     """When worker processes are killed at random and replaced, every job is still handled, and no
