@@ -7,11 +7,13 @@ import time
 
 import pytest
 from server import sqlalchemy_url
-from sqlalchemy import text
+from sqlalchemy import select, text
+from sqlalchemy.dialects.postgresql import dialect
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._ops.streams import last_offset
 
 pytestmark = pytest.mark.slow
 
@@ -157,3 +159,28 @@ async def test_reading_events_at_repeatable_read_raises(store, postgres_url):
             await joined.read_since_tx("s", 0, 10)
     await engine.dispose()
     assert [offset] == [e.offset for e in await store.stream("s").read_since(0, 10)]
+
+
+async def test_the_last_offset_is_never_ahead_of_those_issued(store, sql):
+    """While `nextval` writes its WAL record, the sequence's row holds a value that is 32 too high.
+    A reader or publisher that saw it could skip an event, so the value must never go back.
+    """
+    await store.stream("s").publish("first")
+    read = select(last_offset).compile(dialect=dialect(), compile_kwargs={"literal_binds": True})
+    watch = f"""
+        DO $$ DECLARE earlier bigint := 0; later bigint; BEGIN
+            PERFORM set_config('search_path', 'alkstore', true);
+            FOR i IN 1..500000 LOOP
+                later := ({read});
+                ASSERT later >= earlier, format('%s came after %s', later, earlier);
+                earlier := later;
+            END LOOP;
+        END $$
+    """
+    name = "alkstore.__alkstore_events_offset_seq"
+    draw = f"SELECT max(nextval('{name}')) FROM generate_series(1, 100000)"
+    watching = asyncio.ensure_future(sql.execute(watch))
+    while not watching.done():
+        async with store.transaction() as tx:
+            await tx.connection.execute(text(draw))
+    await watching

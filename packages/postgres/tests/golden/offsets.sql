@@ -13,7 +13,7 @@ FROM alkstore.__alkstore_events
 WHERE alkstore.__alkstore_events."offset" = $4::BIGINT AND alkstore.__alkstore_events.stream = $1::VARCHAR AND alkstore.__alkstore_events.created_at = $5::BIGINT AND alkstore.__alkstore_events.key IS NOT DISTINCT FROM $6::VARCHAR AND substr(alkstore.__alkstore_events.payload, 1, 1024) = $7::BYTEA)) OR (SELECT alkstore.__alkstore_events."offset"
 FROM alkstore.__alkstore_events
 WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, -9223372036854775807) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, $4::BIGINT) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
- LIMIT $8::BIGINT OFFSET 0) IS NULL AND (SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1
+ LIMIT $8::BIGINT OFFSET 0) IS NULL AND (SELECT coalesce(pg_sequence_last_value(alkstore.__alkstore_events_offset_seq.tableoid), 0) AS coalesce_1
 FROM alkstore.__alkstore_events_offset_seq) >= $4::BIGINT) AS intact;
 
 -- SAVE_IF_INTACT
@@ -25,7 +25,7 @@ FROM alkstore.__alkstore_events
 WHERE alkstore.__alkstore_events."offset" = $5::BIGINT AND alkstore.__alkstore_events.stream = $1::VARCHAR AND alkstore.__alkstore_events.created_at = $6::BIGINT AND alkstore.__alkstore_events.key IS NOT DISTINCT FROM $7::VARCHAR AND substr(alkstore.__alkstore_events.payload, 1, 1024) = $8::BYTEA)) OR (SELECT alkstore.__alkstore_events."offset"
 FROM alkstore.__alkstore_events
 WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, -9223372036854775807) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, $5::BIGINT) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
- LIMIT $9::BIGINT OFFSET 0) IS NULL AND (SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_4
+ LIMIT $9::BIGINT OFFSET 0) IS NULL AND (SELECT coalesce(pg_sequence_last_value(alkstore.__alkstore_events_offset_seq.tableoid), 0) AS coalesce_1
 FROM alkstore.__alkstore_events_offset_seq) >= $5::BIGINT) AS intact),
 saved AS
 (INSERT INTO alkstore.__alkstore_consumers (stream, consumer, "offset") SELECT $1::VARCHAR AS anon_1, $2::VARCHAR AS anon_2, $3::BIGINT AS anon_3
@@ -35,5 +35,5 @@ WHERE checked.intact ON CONFLICT (stream, consumer) DO UPDATE SET "offset" = exc
 FROM checked;
 
 -- LAST_ISSUED
-SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1
+SELECT coalesce(pg_sequence_last_value(alkstore.__alkstore_events_offset_seq.tableoid), 0) AS coalesce_1
 FROM alkstore.__alkstore_events_offset_seq;

@@ -1,6 +1,6 @@
 -- APPEND
 WITH noted AS MATERIALIZED
-(SELECT CAST(nullif(split_part(split_part(current_setting($7::VARCHAR, true), $8::VARCHAR, 2), ';', 1), '') AS BIGINT) AS own, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS tail
+(SELECT CAST(nullif(split_part(split_part(current_setting($7::VARCHAR, true), $8::VARCHAR, 2), ';', 1), '') AS BIGINT) AS own, coalesce(pg_sequence_last_value(alkstore.__alkstore_events_offset_seq.tableoid), 0) AS tail
 FROM alkstore.__alkstore_events_offset_seq),
 held AS MATERIALIZED
 (SELECT pg_advisory_xact_lock_shared($6::INTEGER, CAST(coalesce(noted.own, noted.tail) % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1, CASE WHEN (noted.own IS NULL) THEN set_config($7::VARCHAR, concat(current_setting($7::VARCHAR, true), $8::VARCHAR, noted.tail, ';'), true) END AS recorded
@@ -10,7 +10,7 @@ FROM held RETURNING alkstore.__alkstore_events."offset";
 
 -- APPEND_MANY
 WITH noted AS MATERIALIZED
-(SELECT CAST(nullif(split_part(split_part(current_setting($4::VARCHAR, true), $5::VARCHAR, 2), ';', 1), '') AS BIGINT) AS own, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS tail
+(SELECT CAST(nullif(split_part(split_part(current_setting($4::VARCHAR, true), $5::VARCHAR, 2), ';', 1), '') AS BIGINT) AS own, coalesce(pg_sequence_last_value(alkstore.__alkstore_events_offset_seq.tableoid), 0) AS tail
 FROM alkstore.__alkstore_events_offset_seq),
 held AS MATERIALIZED
 (SELECT pg_advisory_xact_lock_shared($3::INTEGER, CAST(coalesce(noted.own, noted.tail) % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1, CASE WHEN (noted.own IS NULL) THEN set_config($4::VARCHAR, concat(current_setting($4::VARCHAR, true), $5::VARCHAR, noted.tail, ';'), true) END AS recorded
@@ -19,7 +19,7 @@ FROM noted)
 FROM held, (SELECT each.value, each.key FROM json_array_elements(CAST($6::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS entries ORDER BY entries.key RETURNING alkstore.__alkstore_events."offset";
 
 -- TAIL
-SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1, CAST(nullif(split_part(split_part(current_setting($1::VARCHAR, true), $2::VARCHAR, 2), ';', 1), '') AS BIGINT) AS nullif_1, current_setting('transaction_isolation') AS current_setting_1, pg_is_in_recovery() AS pg_is_in_recovery_1
+SELECT coalesce(pg_sequence_last_value(alkstore.__alkstore_events_offset_seq.tableoid), 0) AS coalesce_1, CAST(nullif(split_part(split_part(current_setting($1::VARCHAR, true), $2::VARCHAR, 2), ';', 1), '') AS BIGINT) AS nullif_1, current_setting('transaction_isolation') AS current_setting_1, pg_is_in_recovery() AS pg_is_in_recovery_1
 FROM alkstore.__alkstore_events_offset_seq;
 
 -- HORIZON
@@ -30,9 +30,9 @@ FROM pg_database
 WHERE pg_database.datname = current_database()) AND pg_locks.objsubid = 2 AND CAST(pg_locks.classid AS BIGINT) = $2::BIGINT AND pg_locks.pid IS DISTINCT FROM pg_backend_pid();
 
 -- TAIL_AND_SAVED
-SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1, CAST(nullif(split_part(split_part(current_setting($1::VARCHAR, true), $2::VARCHAR, 2), ';', 1), '') AS BIGINT) AS nullif_1, current_setting('transaction_isolation') AS current_setting_1, pg_is_in_recovery() AS pg_is_in_recovery_1, coalesce((SELECT alkstore.__alkstore_consumers."offset"
+SELECT coalesce(pg_sequence_last_value(alkstore.__alkstore_events_offset_seq.tableoid), 0) AS coalesce_1, CAST(nullif(split_part(split_part(current_setting($1::VARCHAR, true), $2::VARCHAR, 2), ';', 1), '') AS BIGINT) AS nullif_1, current_setting('transaction_isolation') AS current_setting_1, pg_is_in_recovery() AS pg_is_in_recovery_1, coalesce((SELECT alkstore.__alkstore_consumers."offset"
 FROM alkstore.__alkstore_consumers
-WHERE alkstore.__alkstore_consumers.stream = $3::VARCHAR AND alkstore.__alkstore_consumers.consumer = $4::VARCHAR), 0) AS coalesce_1
+WHERE alkstore.__alkstore_consumers.stream = $3::VARCHAR AND alkstore.__alkstore_consumers.consumer = $4::VARCHAR), 0) AS coalesce_2
 FROM alkstore.__alkstore_events_offset_seq;
 
 -- READ
