@@ -72,6 +72,21 @@ def _at_once(statement):
     return bare
 
 
+async def test_the_statement_that_ends_a_cache_does_not_stall_streams(store, sql):
+    """The statement gives up if a reader's transaction stays open, so that publishers go on."""
+    await sql.execute("ALTER SEQUENCE alkstore.__alkstore_events_offset_seq CACHE 20")
+    (finding,) = await store.diagnose()
+    statement = finding.message.rpartition(": ")[2]
+    async with store.begin_tx() as tx:
+        await tx.read_since_tx("s", 0, 10)
+        with pytest.raises(asyncpg.LockNotAvailableError):
+            await sql.execute(statement, timeout=30)
+        assert await store.stream("s").publish(1) > 0
+    await sql.execute("ROLLBACK")
+    await sql.execute(statement)
+    assert [] == await store.diagnose()
+
+
 @pytest.mark.parametrize("sequence", ["events_offset", "jobs_id"])
 async def test_diagnose_gives_the_statement_that_ends_a_sequences_cache(store, sql, sequence):
     """It also takes effect in a session that has already cached values."""

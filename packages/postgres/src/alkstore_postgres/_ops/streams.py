@@ -7,7 +7,8 @@ value. The lock is held until the transaction ends.
 A reader (1) reads the sequence, (2) finds the lowest note, and (3) reads events up to the lower of
 the two. Every offset in that range was drawn before step 1, so its note was taken before step 2. If
 the note were still held, the bound would be lower. Its transaction therefore ended before step 3,
-and the event is either visible or rolled back.
+and the event is either visible or rolled back. This holds only if neither side reads a value that
+the sequence has yet to issue, which `last_value` ensures.
 
 Publishers never wait for each other. See "Stream visibility" in `docs/internals/engines.md`.
 """
