@@ -6,8 +6,10 @@ import shutil
 import uuid
 from pathlib import Path
 
+import hangs
 import psycopg
 import pytest
+import pytest_timeout
 from consoles import Program
 
 collect_ignore = ["project"]
@@ -16,6 +18,18 @@ collect_ignore = ["project"]
 def pytest_itemcollected(item):
     """Allow for slow process starts. On Windows, a timeout ends the whole run."""
     item.add_marker(pytest.mark.timeout(600))
+
+
+@pytest.fixture(autouse=True)
+def report_hangs(monkeypatch):
+    """Add the tasks and event loops to the stacks that a timeout prints."""
+    dump_stacks = pytest_timeout.dump_stacks
+
+    def dump(terminal):
+        dump_stacks(terminal)
+        terminal.line("\n".join(hangs.describe()))
+
+    monkeypatch.setattr(pytest_timeout, "dump_stacks", dump)
 
 
 @pytest.fixture(autouse=True)
