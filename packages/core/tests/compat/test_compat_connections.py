@@ -37,11 +37,9 @@ CORRECTIONS = [
         lambda cell: re.search("{pooled|single}", FORMS[cell.form].url),
     ),
     Correction(
-        "On the oldest asyncpg, creating the tables behind a pooler reused a statement's name",
+        "On the oldest asyncpg, opening a store behind a pooler reused a statement's name",
         ("0.3",),
-        lambda cell: (
-            re.search("{pooled|single}", FORMS[cell.form].url) and cell.tables == "missing"
-        ),
+        lambda cell: re.search("{pooled|single}", FORMS[cell.form].url),
     ),
     Correction(
         "pool_size was not a URL parameter",
@@ -67,6 +65,11 @@ CORRECTIONS = [
         "A socket directory with colons failed every call in a transaction",
         ("0.6",),
         lambda cell: cell.form.startswith("Cloud SQL") and cell.driver not in NO_TX,
+    ),
+    Correction(
+        "On the oldest psycopg, a URL with two sockets failed every call in a transaction",
+        ("0.6",),
+        lambda cell: cell.form == "two sockets" and cell.driver not in NO_TX,
     ),
     Correction(
         "A transaction's first statement took the connection that was needed to create the tables",
