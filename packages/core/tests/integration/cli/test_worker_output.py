@@ -199,8 +199,9 @@ def test_only_unwritten_bytes_count_towards_a_full_buffer(monkeypatch, end):
     disk.is_full = True
 
     assert stream.write("short\n") == 6
+    stream.write("é" * (io.DEFAULT_BUFFER_SIZE // 2 - 4) + "\n")  # All but one byte of the rest
     with pytest.raises(OSError, match="no space"):
-        stream.write("é" * (io.DEFAULT_BUFFER_SIZE // 2 - 4) + ".\n")  # Exactly the rest
-    assert stream.write("short\n") == 6
+        stream.write("\n")
+    assert stream.write("x" * (io.DEFAULT_BUFFER_SIZE - 2) + "\n") == io.DEFAULT_BUFFER_SIZE - 1
     with pytest.raises(TypeError):
         stream.write(b"bytes")

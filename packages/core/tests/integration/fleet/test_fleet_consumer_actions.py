@@ -420,6 +420,25 @@ async def test_a_move_follows_the_last_commit_of_a_late_consumer(desk, fleet, mo
 
 
 @in_memory
+async def test_a_move_tries_again_if_a_worker_has_just_taken_the_lock(desk, fleet, monkeypatch):
+    """The first attempt to write finds the consumer busy, although it was still just before."""
+    (first,) = await desk.publish(1)
+    await desk.stream.save_offset("ledger", first)
+    set_offset = consumer_actions.set_offset
+
+    async def busy_once(*_):
+        monkeypatch.setattr(consumer_actions, "set_offset", set_offset)
+        raise consumer_actions.BusyError("a worker has the lock")
+
+    monkeypatch.setattr(consumer_actions, "set_offset", busy_once)
+
+    move = await fleet.move_consumer(*NAMES, "start")
+
+    assert ConsumerMove(previous=first, offset=0, skipped=0, repeated=1) == move
+    assert 0 == await desk.stream.get_offset("ledger")
+
+
+@in_memory
 async def test_a_consumer_that_keeps_advancing_is_not_moved(desk, fleet, monkeypatch):
     """Code that consumes without the lock would undo the move."""
     first, second, third = await desk.publish(1, 2, 3)
