@@ -5,6 +5,7 @@ import asyncio
 import asyncpg
 import pytest
 
+from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres import _diagnosis as diagnosis
 
 
@@ -82,9 +83,17 @@ async def test_the_statement_that_ends_a_cache_does_not_stall_streams(store, sql
         with pytest.raises(asyncpg.LockNotAvailableError):
             await sql.execute(statement, timeout=30)
         assert await store.stream("s").publish(1) > 0
-    await sql.execute("ROLLBACK")
-    await sql.execute(statement)
+    await sql.fetch(statement)  # Unlike `execute`, this accepts only a single statement.
     assert [] == await store.diagnose()
+
+
+async def test_the_statement_that_ends_a_cache_quotes_the_schema(postgres_url, sql):
+    """Quotes in the schema's name stay part of the name."""
+    async with PostgresStore(postgres_url, opts=PostgresOpts(schema="it's \"$$")) as store:
+        await sql.execute("""ALTER SEQUENCE "it's ""$$".__alkstore_jobs_id_seq CACHE 20""")
+        (finding,) = await store.diagnose()
+        await sql.execute(finding.message.rpartition(": ")[2])
+        assert [] == await store.diagnose()
 
 
 @pytest.mark.parametrize("sequence", ["events_offset", "jobs_id"])

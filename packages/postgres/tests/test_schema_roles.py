@@ -280,6 +280,18 @@ async def test_the_documented_grants_cover_tables_created_later(roles):
     await app.close()
 
 
+async def test_only_streams_need_the_function_that_reads_sequences(roles, sql):
+    """Without it, `diagnose` leaves out the checks that call it."""
+    await migrate(roles.owner)
+    await sql.execute("REVOKE EXECUTE ON FUNCTION pg_sequence_last_value FROM PUBLIC")
+    async with PostgresStore(roles.app) as store:
+        await use_queues(store)
+        await use_outbox_and_notify(store)
+        assert [] == await store.diagnose()
+        with pytest.raises(DatabaseError, match="pg_sequence_last_value"):
+            await store.stream("orders").publish(1)
+
+
 @pytest.mark.parametrize("upgrader", ["owner", "dba"])
 async def test_only_the_owner_or_a_superuser_can_upgrade(roles, upgrader, caplog):
     """The application's database role can use an old schema but cannot upgrade it. After the

@@ -16,7 +16,7 @@ WHERE alkstore.__alkstore_consumers."offset" < 4611686018427387904 ORDER BY alks
  LIMIT 1;
 
 -- MAY_READ
-SELECT has_sequence_privilege($1::VARCHAR, 'SELECT') AS has_sequence_privilege_1;
+SELECT has_sequence_privilege($1::VARCHAR, 'SELECT') AND has_function_privilege('pg_catalog.pg_sequence_last_value(regclass)', 'EXECUTE') AS anon_1;
 
 -- MAY_READ_CACHES
 SELECT has_table_privilege('pg_catalog.pg_sequence', 'SELECT');
