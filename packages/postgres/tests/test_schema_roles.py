@@ -9,13 +9,14 @@ from urllib.parse import urlsplit
 
 import asyncpg
 import pytest
+from join_clients import KINDS, connect, done
 from old_schemas import old_postgres
 from server import sqlalchemy_url
 from sqlalchemy import create_engine, text
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError, QueueOpts, ScheduleOpts, StopToken
-from alkstore_core.spi import RecordWrite
+from alkstore_core.spi import Progress, RecordWrite
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres.cli import main
 from alkstore_postgres.migrations import REVISION_TABLE, head, scripts
@@ -23,6 +24,7 @@ from alkstore_postgres.migrations import REVISION_TABLE, head, scripts
 # The manual shows the same statements; `docs/tests` compares them.
 STATEMENTS = Path(__file__).with_name("roles.sql").read_text()
 UNMIGRATED = PostgresOpts(migrate=False)
+REVOKE_LOCK = "REVOKE EXECUTE ON FUNCTION pg_sequence_last_value FROM PUBLIC"
 
 pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
@@ -62,6 +64,12 @@ async def migrate(url):
     """Create the schema as the URL's role, as `alkstore-postgres upgrade` does."""
     async with PostgresStore(url):
         pass
+
+
+def unlocked_warnings(caplog):
+    """Return the warnings that streams read their sequence without its lock."""
+    warnings = [each.getMessage() for each in caplog.records if each.levelname == "WARNING"]
+    return [each for each in warnings if "pg_sequence_last_value" in each]
 
 
 async def use_queues(store):
@@ -280,16 +288,84 @@ async def test_the_documented_grants_cover_tables_created_later(roles):
     await app.close()
 
 
-async def test_only_streams_need_the_function_that_reads_sequences(roles, sql):
-    """Without it, `diagnose` leaves out the checks that call it."""
+@pytest.mark.parametrize(
+    "removal", [REVOKE_LOCK, "ALTER FUNCTION pg_sequence_last_value RENAME TO something_else"]
+)
+async def test_streams_work_without_the_function_that_locks_a_sequence(roles, sql, removal, caplog):
+    """The store warns once, when it first uses a stream."""
     await migrate(roles.owner)
-    await sql.execute("REVOKE EXECUTE ON FUNCTION pg_sequence_last_value FROM PUBLIC")
+    await sql.execute(removal)
     async with PostgresStore(roles.app) as store:
         await use_queues(store)
-        await use_outbox_and_notify(store)
-        assert [] == await store.diagnose()
+        assert [] == unlocked_warnings(caplog)
+        await use_streams(store)
+        await use_transactions(store, roles.app)
+        session = store._runtime.session()
+        assert (await store.stream("tx").bounds()).last == await session.last_issued_offset()
+        assert not await session.has_lost(Progress("orders", "billing", 0, None))
+        (found,) = await store.diagnose()
+    assert ("postgres.sequence.unlocked", "info") == (found.code, found.severity)
+    assert [found.message] == unlocked_warnings(caplog)
+
+
+async def test_the_advised_grant_brings_the_lock_back(roles, sql, caplog):
+    """A store that opens afterwards calls the function, so it notices a second revocation."""
+    await migrate(roles.owner)
+    await sql.execute(REVOKE_LOCK)
+    async with PostgresStore(roles.app) as store:
+        (found,) = await store.diagnose()
+    await sql.execute(re.search("GRANT .* TO PUBLIC", found.message)[0])
+    async with PostgresStore(roles.app) as store:
+        await use_streams(store)
+        assert ([], []) == (await store.diagnose(), unlocked_warnings(caplog))
+        await sql.execute(REVOKE_LOCK)
         with pytest.raises(DatabaseError, match="pg_sequence_last_value"):
             await store.stream("orders").publish(1)
+
+
+@pytest.mark.parametrize("driver", ["asyncpg", "psycopg_async"])
+@pytest.mark.parametrize("is_revoked", [False, True])
+async def test_a_joined_connection_tells_whether_streams_may_lock(roles, sql, driver, is_revoked):
+    """A store can open with the facts from an application's connection."""
+    await migrate(roles.owner)
+    if is_revoked:
+        await sql.execute(REVOKE_LOCK)
+    store = PostgresStore(roles.app)
+    engine = store._runtime.engine
+    async with connect(f"raw-{driver}", roles.app) as client:
+        adapter = engine.adapt_connection(client.subject, None)
+        assert await engine.learn(adapter, is_home=True)
+    async with store:
+        assert engine._offset_access.may_lock is not is_revoked
+
+
+@pytest.mark.parametrize("kind", [each for each in KINDS if "sqlite" not in each])
+async def test_a_joined_role_may_lack_the_function_that_the_store_has(
+    roles, sql, kind, monkeypatch
+):
+    """The store connects as a superuser, and the application as a role without the function."""
+    monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
+    await migrate(roles.owner)
+    await sql.execute(REVOKE_LOCK)
+    async with PostgresStore(roles.dba) as store, connect(kind, roles.app) as client:
+        async with client.transaction():
+            tx = store.join(client.subject)
+            offset = await done(tx.publish_tx("s", 1))
+            assert [offset] == [e.offset for e in await done(tx.read_since_tx("s", 0, 10))]
+            later = await store.stream("s").publish(2)
+            assert [] == await store.stream("s").read_since(0, 10)
+        assert [offset, later] == [e.offset for e in await store.stream("s").read_since(0, 10)]
+
+
+async def test_publishes_share_a_statement_without_the_function(roles, sql):
+    """Concurrent publishes are merged, and get their offsets in the order of the calls."""
+    await migrate(roles.owner)
+    await sql.execute(REVOKE_LOCK)
+    async with PostgresStore(roles.app) as store:
+        offsets = await asyncio.gather(*map(store.stream("s").publish, range(10)))
+    assert list(range(1, 11)) == offsets
+    commits = "SELECT count(DISTINCT xmin::text) FROM alkstore.__alkstore_events"
+    assert await sql.fetchval(commits) == 1
 
 
 @pytest.mark.parametrize("upgrader", ["owner", "dba"])

@@ -13,7 +13,7 @@ from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres._ops.streams import last_offset
+from alkstore_postgres._ops.last_offset import last_offset
 
 pytestmark = pytest.mark.slow
 

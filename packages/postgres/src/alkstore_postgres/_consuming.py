@@ -9,7 +9,8 @@ from alkstore_core.sql.ops import stream_control
 from alkstore_core.sql.session import SqlSession
 from alkstore_postgres._ops import locks, streams
 from alkstore_postgres._ops import offsets as _offsets
-from alkstore_postgres._sequences import OffsetMonitor, check_offsets
+from alkstore_postgres._ops.last_offset import without_lock
+from alkstore_postgres._sequences import OffsetAccess, OffsetMonitor, check_offsets
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -18,10 +19,18 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_core.values import StreamEvent
 
-CONSUMING_OPS: tuple[Callable[..., Op[Any]], ...] = (
+_SEQUENCE_READS: tuple[Callable[..., Op[Any]], ...] = (
     _offsets.has_lost,
     _offsets.last_issued_offset,
     _offsets.save_progress,
+    streams.read,
+    streams.read_from,
+    streams.read_page,
+)
+
+CONSUMING_OPS: tuple[Callable[..., Op[Any]], ...] = (
+    *_SEQUENCE_READS,
+    *map(without_lock, _SEQUENCE_READS),
     check_offsets,
     locks.release_lock_as,
     locks.renew_as,
@@ -29,9 +38,6 @@ CONSUMING_OPS: tuple[Callable[..., Op[Any]], ...] = (
     stream_control.delete_consumer,
     stream_control.first_offset_since,
     stream_control.set_offset,
-    streams.read,
-    streams.read_from,
-    streams.read_page,
 )
 """The database operations in this module that need no enclosing transaction."""
 
@@ -42,6 +48,7 @@ class ConsumingSession(SqlSession):
     _schema: str
     _in_transaction: bool
     _on_cut: Callable[[str], None] | None
+    offset_access: OffsetAccess
     offset_monitor: OffsetMonitor | None = None
 
     async def read(self, stream: str, after: int, limit: int) -> list[StreamEvent]:
@@ -65,13 +72,17 @@ class ConsumingSession(SqlSession):
         return await self._driver.run(Mode.WRITE, _offsets.lock_offset, *arguments)
 
     async def has_lost(self, progress: Progress) -> bool:
-        return await self._driver.run(Mode.READ, _offsets.has_lost, progress)
+        return await self._driver.run(
+            Mode.READ, self.offset_access.adapt(_offsets.has_lost), progress
+        )
 
     async def save_progress(self, progress: Progress, offset: int) -> bool:
-        return await self._driver.run(Mode.WRITE, _offsets.save_progress, progress, offset)
+        op = self.offset_access.adapt(_offsets.save_progress)
+        return await self._driver.run(Mode.WRITE, op, progress, offset)
 
     async def last_issued_offset(self) -> int:
-        return await self._driver.run(Mode.READ, _offsets.last_issued_offset)
+        op = self.offset_access.adapt(_offsets.last_issued_offset)
+        return await self._driver.run(Mode.READ, op)
 
     async def renew_as(self, name: str, owner: str, token: int, ttl: int) -> bool:
         return await self._driver.run(Mode.URGENT, locks.renew_as, name, owner, token, ttl)
@@ -87,6 +98,7 @@ class ConsumingSession(SqlSession):
     async def _read(
         self, op: Callable[..., Op[streams.Page]], stream: str, *args: object
     ) -> list[StreamEvent]:
+        op = self.offset_access.adapt(op)
         page = await self._driver.run(Mode.READ, op, self._schema, stream, *args)
         if page.is_cut and self._on_cut is not None:
             self._on_cut(stream)

@@ -1,10 +1,10 @@
 -- COMPARE_OFFSETS
-SELECT coalesce(pg_sequence_last_value(alkstore.__alkstore_events_offset_seq.tableoid), 0) AS coalesce_1, greatest(0, (SELECT max(alkstore.__alkstore_events."offset") AS max_1
+SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1, greatest(0, (SELECT max(alkstore.__alkstore_events."offset") AS max_1
 FROM alkstore.__alkstore_events)) AS greatest_1
 FROM alkstore.__alkstore_events_offset_seq;
 
 -- COMPARE_IDS
-SELECT coalesce(pg_sequence_last_value(alkstore.__alkstore_jobs_id_seq.tableoid), 0) AS coalesce_1, greatest(0, (SELECT max(alkstore.__alkstore_jobs.id) AS max_1
+SELECT CASE WHEN alkstore.__alkstore_jobs_id_seq.is_called THEN alkstore.__alkstore_jobs_id_seq.last_value ELSE 0 END AS anon_1, greatest(0, (SELECT max(alkstore.__alkstore_jobs.id) AS max_1
 FROM alkstore.__alkstore_jobs), (SELECT max(alkstore.__alkstore_dead_jobs.id) AS max_2
 FROM alkstore.__alkstore_dead_jobs)) AS greatest_1
 FROM alkstore.__alkstore_jobs_id_seq;
@@ -16,7 +16,7 @@ WHERE alkstore.__alkstore_consumers."offset" < 4611686018427387904 ORDER BY alks
  LIMIT 1;
 
 -- MAY_READ
-SELECT has_sequence_privilege($1::VARCHAR, 'SELECT') AND has_function_privilege('pg_catalog.pg_sequence_last_value(regclass)', 'EXECUTE') AS anon_1;
+SELECT has_sequence_privilege($1::VARCHAR, 'SELECT') AS has_sequence_privilege_1;
 
 -- MAY_READ_CACHES
 SELECT has_table_privilege('pg_catalog.pg_sequence', 'SELECT');

@@ -11,10 +11,12 @@ from sqlalchemy import (
     ARRAY,
     CTE,
     BigInteger,
+    Boolean,
     Column,
     MetaData,
     Table,
     any_,
+    case,
     func,
     select,
     true,
@@ -69,13 +71,10 @@ def among(column: ColumnElement[Any], chosen: CTE | Select[Any]) -> ColumnElemen
 def sequence_of(column: Column[int]) -> Table:
     """Return the sequence that generates a column, under the name that Postgres gives it."""
     name = f"{column.table.name}_{column.name}_seq"
-    return Table(name, MetaData(), Column("tableoid", BigInteger))
+    state = (Column("last_value", BigInteger), Column("is_called", Boolean))
+    return Table(name, MetaData(), Column("tableoid", BigInteger), *state)
 
 
 def last_value(sequence: Table) -> ColumnElement[int]:
-    """Return the last number that a sequence has issued, or 0.
-
-    The column `last_value` is read without a lock, and is 32 too high while `nextval` writes its
-    WAL record. This function, which the view `pg_sequences` calls, waits for `nextval`.
-    """
-    return func.coalesce(func.pg_sequence_last_value(sequence.c.tableoid, type_=BigInteger), ZERO)
+    """Return the last number that a sequence has issued, or 0. It can briefly be too high."""
+    return case((sequence.c.is_called, sequence.c.last_value), else_=ZERO)

@@ -16,7 +16,8 @@ from alkstore_core.sql.expressions import ONE, ZERO
 from alkstore_core.sql.ops import streams as core
 from alkstore_core.sql.tables import consumers, events
 from alkstore_postgres._ops.expressions import materialized
-from alkstore_postgres._ops.streams import last_offset, lowest
+from alkstore_postgres._ops.last_offset import last_offset
+from alkstore_postgres._ops.streams import lowest
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Progress

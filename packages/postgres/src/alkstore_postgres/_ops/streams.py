@@ -8,7 +8,7 @@ A reader (1) reads the sequence, (2) finds the lowest note, and (3) reads events
 the two. Every offset in that range was drawn before step 1, so its note was taken before step 2. If
 the note were still held, the bound would be lower. Its transaction therefore ended before step 3,
 and the event is either visible or rolled back. This holds only if neither side reads a value that
-the sequence has yet to issue, which `last_value` ensures.
+the sequence has yet to issue, which `last_offset` ensures.
 
 Publishers never wait for each other. See "Stream visibility" in `docs/internals/engines.md`.
 """
@@ -44,7 +44,8 @@ from alkstore_core.sql.expressions import ZERO, as_json, up_to
 from alkstore_core.sql.ops import streams as core
 from alkstore_core.sql.rows import ascending, event_from_row
 from alkstore_core.sql.tables import events
-from alkstore_postgres._ops.expressions import among, last_value, locked, materialized, sequence_of
+from alkstore_postgres._ops.expressions import among, locked, materialized
+from alkstore_postgres._ops.last_offset import last_offset
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -56,8 +57,6 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_core.values import StreamEvent
 
-
-last_offset: ColumnElement[int] = last_value(sequence_of(events.c.offset))
 
 _WRAP: ColumnElement[int] = literal_column("2147483648", BigInteger)
 """The advisory lock key holds only the low 31 bits of an offset."""
