@@ -398,3 +398,25 @@ async def test_an_engines_statement_cache_is_bypassed(pooled_url, sql):
     await engine.dispose()
     assert [100, 250] == await sql.fetchval("SELECT array_agg(price ORDER BY price) FROM items")
     assert adapter._prepared_statement_cache is not None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("migrate", [False, True])
+async def test_close_cancels_the_last_reads_of_open(store, postgres_url, migrate, monkeypatch):
+    """An application's transaction takes the only server connection while a store is opening, and
+    gives it the facts that it needs. The store closes although its own read is still waiting.
+    """
+    with PgBouncer(postgres_url, {"default_pool_size": "1"}) as pooler:
+        pooled = PostgresStore(pooler.url, opts=PostgresOpts(migrate=migrate))
+        engine = pooled._runtime.engine
+        application = await asyncpg.connect(pooler.url, statement_cache_size=0)
+
+        async def take_the_connection(*_):
+            await application.execute("BEGIN")
+            assert await engine.learn(engine.adapt_connection(application, None), is_home=True)
+
+        monkeypatch.setattr("alkstore_postgres._engine.log_server_kind", take_the_connection)
+        async with asyncio.timeout(20), pooled:
+            await asyncio.sleep(0.2)
+            assert not engine._facts._reading.done()
+        await application.close()

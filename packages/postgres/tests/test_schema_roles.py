@@ -368,6 +368,16 @@ async def test_publishes_share_a_statement_without_the_function(roles, sql):
     assert await sql.fetchval(commits) == 1
 
 
+async def test_a_read_needs_no_transaction_without_the_function(roles, sql, monkeypatch):
+    """BEGIN and COMMIT would cost two more round trips."""
+    await migrate(roles.owner)
+    await sql.execute(REVOKE_LOCK)
+    async with PostgresStore(roles.app) as store:
+        offset = await store.stream("s").publish(1)
+        monkeypatch.setattr(store._runtime.engine._driver, "_plain", None)
+        assert [offset] == [e.offset for e in await store.stream("s").read_since(0, 10)]
+
+
 @pytest.mark.parametrize("upgrader", ["owner", "dba"])
 async def test_only_the_owner_or_a_superuser_can_upgrade(roles, upgrader, caplog):
     """The application's database role can use an old schema but cannot upgrade it. After the
