@@ -68,6 +68,7 @@ class Desk:
                 return
         except NotSupported:
             while True:
+                consumer._alarm.ring()
                 consumer._consumer_context.controls.check_now()
                 await asyncio.sleep(0.05)
 
