@@ -32,6 +32,44 @@ def at(seconds):
     return datetime.fromtimestamp(seconds, UTC)
 
 
+@pytest.fixture
+def may_listen(store, monkeypatch):
+    """Hold up the consumer's subscription to its channel until this event is set."""
+    allowed, listen = asyncio.Event(), type(store).listen
+
+    @contextlib.asynccontextmanager
+    async def listen_late(self, channel):
+        if channel == KEYS.lock:
+            await allowed.wait()
+        async with listen(self, channel) as wakes:
+            yield wakes
+
+    monkeypatch.setattr(type(store), "listen", listen_late)
+    return allowed
+
+
+async def test_a_pause_before_the_consumer_listens_needs_no_poll(desk, fleet, may_listen):
+    """The notification is lost, so the consumer must check once it has subscribed."""
+    await desk.publish(1)
+    async with desk.running():
+        await desk.has_handled(1)
+        assert await fleet.pause_consumer(*NAMES)
+        may_listen.set()
+        await desk.reaches(state="paused")
+
+
+@pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+async def test_a_release_before_the_consumer_listens_needs_no_poll(desk, store, clock, may_listen):
+    """A consumer that stands by tries the lock again once it has subscribed."""
+    await desk.publish(1)
+    lock = await store.try_lock(KEYS.lock, "other", LEASE)
+    async with desk.running():
+        await until(lambda: clock._sleepers)
+        await lock.release()
+        may_listen.set()
+        await desk.has_handled(1)
+
+
 @pytest.mark.pooler
 async def test_a_pause_takes_effect_after_the_current_event(desk, fleet):
     """A paused consumer finishes its event, saves its offset, and stays paused after a restart."""
