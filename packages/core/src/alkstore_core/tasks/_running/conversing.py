@@ -86,7 +86,8 @@ class Conversing(Checkpoints):
         """Have `call` enqueued if this job is cancelled, in the transaction that ends the job.
 
         Call it before the step that `call` undoes. It starts only once the job's steps and
-        children have stopped. Success, death and expiry do not enqueue it.
+        children have stopped or lost their claims, and does not wait for threads that they have
+        started. Success, death and expiry do not enqueue it.
 
         Args:
             call: The clean-up, or `None` to remove it.
