@@ -140,6 +140,11 @@ class Offsets:
             raise MovedError
         return saved
 
+    async def read_committed(self) -> int:
+        """Return the saved offset, after waiting for any transaction that is changing it."""
+        async with Records(self._store).transaction() as session:
+            return await session.lock_offset(self._stream.name, self._name)
+
     async def can_be_saved(self) -> bool:
         """Return whether the database accepts writes, using a write that changes nothing."""
         try:
