@@ -10,15 +10,17 @@ import json
 import math
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._job_records.stop_requests import request_keys
 from alkstore_core._state import keys
-from alkstore_core._store.records import PAGE, record
+from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.support.stored_names import DEATH_HORIZON_PREFIX, DEATH_PREFIX
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Collection, Iterable
 
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite
+    from alkstore_core.values import Job
 
 
 DAY: Final = 86_400
@@ -42,6 +44,21 @@ def marker(ref: str, job_id: int, created_at: int) -> RecordWrite:
     if ref:
         return record(f"{DEATH_PREFIX}{ref}/{job_id}", None, keys.STATUS_TTL, ref)
     return record(f"{DEATH_PREFIX}{created_at}/{job_id}", None, PLAIN_TTL + RECENT_S)
+
+
+async def cancelled_before_death(records: Records, ended: Iterable[Job]) -> set[str]:
+    """Return the refs of those dead or expired jobs that count as cancelled.
+
+    They were asked to stop, and their deaths are not reported yet. The worker that would report
+    such a death cancels the job instead. Read the jobs' outcomes after this call, not before it,
+    or that commit can fall between the two reads.
+    """
+    jobs = [job for job in ended if ref_of(job)]
+    wanted = sorted({key for job in jobs for key in request_keys(job)})
+    requests = {each.key async for each in records.get_many(wanted)}
+    asked = [job for job in jobs if not requests.isdisjoint(request_keys(job))]
+    markers = [marker(ref_of(job), job.id, job.created_at).key for job in asked]
+    return {*map(ref_of, asked)} - {each.owner async for each in records.get_many(markers)}
 
 
 def horizon_key(queue: str) -> str:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.ids import digest as digest  # noqa: PLC0414 - used through this module
-from alkstore_core._store.records import channel, segment
+from alkstore_core._store.records import channel, record, segment
 from alkstore_core.support.stored_names import (
+    BEGUN_PREFIX,
     DUE_PREFIX,
     HEADER_PREFIX,
     JOB_PREFIX,
@@ -15,7 +16,7 @@ from alkstore_core.support.stored_names import (
 )
 
 if TYPE_CHECKING:
-    from alkstore_core.spi import Topic
+    from alkstore_core.spi import RecordWrite, Topic
 
 NEEDS_HOOKS: Final = "hooks"
 """In `SENT_HEADER`, says that no App's `on_enqueue` hooks have seen the job yet."""
@@ -48,6 +49,14 @@ def is_reserved(header: str) -> bool:
 def job(ref: str, part: str = "") -> str:
     """Return the key of a job's `outcome`, `progress` or `error/N`, or their common prefix."""
     return f"{JOB_PREFIX}{ref}/{part}"
+
+
+def start_marker(ref: str, job_id: int) -> RecordWrite:
+    """Build the record that says that a job with `at_most_once` has started.
+
+    A redrive gives the job a new id, and so allows one more start.
+    """
+    return record(f"{BEGUN_PREFIX}{ref}/{job_id}", None, ONCE_TTL, ref)
 
 
 def once_prefix(ref: str) -> str:

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Final, NoReturn
 
 from alkstore_core._store.copy_marker import MARK, CopyMarker, TargetWriter, read_marker
 from alkstore_core.copying._checks import check_distinct, check_idle, check_no_scheduler, is_empty
-from alkstore_core.copying._deaths import copy_reports
 from alkstore_core.copying._finished_jobs import FinishedCopier
 from alkstore_core.copying._keyed_records import RecordCopier
+from alkstore_core.copying._markers import copy_reports, copy_starts
 from alkstore_core.copying._reader import NUMBERED, Rows, number_of, read_named, take_census
 from alkstore_core.copying._report import CopyProgress, CopyReport
 from alkstore_core.copying._verify import Different, Verifier, check_named
@@ -133,6 +133,8 @@ class _Copier:
                 _check_numbers(kind, page, numbers := await session.load(kind, page))
                 if kind == "dead_jobs":
                     await copy_reports(self._source.session(), session, page, numbers)
+                elif kind == "jobs":
+                    await copy_starts(self._source.session(), session, page, numbers)
 
             await marked.advance(load, {kind: last}, {kind: done})
             if self._on_progress is not None:

@@ -21,6 +21,7 @@ from alkstore_core.spi import PINNED, RecordWrite
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES
 from alkstore_core.support.stored_names import (
+    BEGUN_PREFIX,
     CHORE_PREFIX,
     DEATH_PREFIX,
     DUE_PREFIX,
@@ -46,6 +47,7 @@ if TYPE_CHECKING:
 TRANSIENT: Final = (
     *(CHORE_PREFIX, FAILURE_PREFIX, HISTORY_PREFIX, RUN_TIMES_PREFIX, WEB_PREFIX, WORKER_PREFIX),
     *(DEATH_PREFIX, GONE_PREFIX, LAST_RUN_PREFIX + QUEUE_SCHEDULE, RUN_PREFIX + QUEUE_SCHEDULE),
+    BEGUN_PREFIX,
 )
 """Key prefixes of records that this module ignores in both source and target.
 

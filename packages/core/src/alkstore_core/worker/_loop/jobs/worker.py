@@ -35,8 +35,8 @@ class Worker(Loop):
     """Claims a queue's jobs and runs `handler` for each, up to `concurrency` at a time.
 
     The handler is an `async def`, or a plain function that runs in a thread. Its annotations select
-    its arguments: the payload as any type, the `Job`, the `JobHandle` or the `Store`. Jobs run at
-    least once, so it must be idempotent.
+    its arguments: the payload as any type, the `Job`, the `JobHandle` or the `Store`. A job can run
+    more than once, so the handler must be idempotent.
 
     If the handler returns, the job is acknowledged. If it raises, the job is retried after its
     backoff. `Retry`, `Snooze` and `Fail` choose another outcome. A `CodecError`, including a
@@ -48,9 +48,10 @@ class Worker(Loop):
     retried when it returns or when its claim expires, which also frees its slot.
 
     Heartbeats extend the claims of running jobs. An async handler that loses its claim is cancelled
-    with `ClaimLost` before another worker can claim the job. Jobs whose worker has crashed
-    repeatedly run one at a time, so that another crash does not cost other jobs an attempt. The
-    worker claims nothing while its queue is paused.
+    with `ClaimLost` before another worker can claim the job, unless the process is frozen or its
+    event loop is blocked. Jobs whose worker has crashed repeatedly run one at a time, so that
+    another crash does not cost other jobs an attempt. The worker claims nothing while its queue is
+    paused.
 
     With `prefetch`, a worker with a backlog of quick jobs claims some before their slots are free.
     It returns those that have not started after 0.1 s.

@@ -1,0 +1,80 @@
+"""Keep a job whose task has `at_most_once` from starting twice.
+
+The worker commits a marker just before it calls the function. Whatever returns the job to its queue
+afterwards, the next attempt finds the marker and fails.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from attrs import evolve
+
+from alkstore_core._attempts.deliberate import imposed_failure
+from alkstore_core._attempts.exceptions import Snooze
+from alkstore_core._state import keys
+from alkstore_core._store.records import Records
+from alkstore_core.errors import DatabaseError
+from alkstore_core.worker._tasks.execution.attempt import attempt_of
+
+if TYPE_CHECKING:
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
+    from alkstore_core.worker._tasks.host import Host
+
+_NO_REPEAT: Final = (
+    "at_most_once forbids another start; a redrive calls the function again, so first check "
+    "whether it has had its effect"
+)
+
+
+async def mark_start(context: TaskAttempt) -> bool:
+    """Commit that a job starts, and return whether to call its function.
+
+    If the function is not called after all, the attempt's outcome deletes the marker.
+
+    Raises:
+        Fail: An earlier attempt has started the job.
+        Snooze: The database has failed, or the claim is about to expire.
+
+    """
+    run, job = context.run, context.job
+    marker = keys.start_marker(run.ref, job.id)
+    context.start_marker = marker.key, marker.version
+    try:
+        is_first = await (await Records(context.store).writer()).add_records((marker,))
+    except DatabaseError as error:
+        raise Snooze(1) from error
+    # A cancel, timeout or lost claim during that write may have found nothing to interrupt.
+    if context.accept_cancel() or run.cause is not None:
+        return False
+    if not is_first:
+        raise imposed_failure(f"the job had already started, and {_NO_REPEAT}")
+    if run.lost_at <= context.store.mark():
+        raise Snooze(0)
+    # Make this the last attempt, so that a failure is final at once, and keeps its own error.
+    run.job = run.counts_as = context.job = evolve(job, max_attempts=job.attempts)
+    return True
+
+
+def reject_wait(error: BaseException) -> None:
+    """Raise `Fail` if the function has ended by asking to run again, as a `sleep` does."""
+    if issubclass(type(error), Snooze):
+        raise imposed_failure(f"the job asked to wait or run later, but {_NO_REPEAT}") from error
+
+
+def warn_of_repeat(run: Run, task: Definition, host: Host) -> None:
+    """Name the option if a shutdown returns a job that has started and has `max_attempts=1`."""
+    if run.job.max_attempts == 1 and (context := attempt_of(run)) and context.has_started:
+        remedy = (
+            "move it into a task with at_most_once=True, and run that with job.call"
+            if task.is_workflow
+            else "give the task at_most_once=True"
+        )
+        host.warn_once(
+            "job.starts_again",
+            "the shutdown has interrupted it, so it will start again despite max_attempts=1; if "
+            f"its effect must never repeat, {remedy}",
+            run,
+        )
