@@ -1,4 +1,7 @@
-"""A handler that saves its own offset and then fails is retried, until other code frees it."""
+"""A handler that saves its own offset and then fails.
+
+After `save_offset` it is retried, until other code frees it. A committed `save_offset_tx` is final.
+"""
 
 import asyncio
 
@@ -6,11 +9,12 @@ import pytest
 from consumer_desk import wait_out
 from waiting import until
 
-from alkstore_core import DatabaseError, StreamEvent, TxHandle
+from alkstore_core import DatabaseError, StreamEvent
 from alkstore_core.fleet._actions.stream_plans import skip_question
 from alkstore_core.worker import Fail, Retry
 from alkstore_core.worker._loop.streams.controls import Controls
 from alkstore_core.worker._loop.streams.dispatch import EventCalls
+from alkstore_core.worker._loop.streams.offsets import Offsets
 
 NAMES = ("orders", "ledger")
 LONG_S = 777
@@ -47,11 +51,20 @@ async def first(desk):
     return (await desk.publish(1, 2))[0]
 
 
-@pytest.mark.parametrize("how", ["stream", "commit", "receiver"])
+@pytest.mark.parametrize("how", ["stream", "receiver"])
 async def test_it_is_retried(desk, first, clock, how):
     """The consumer is shown as failing meanwhile."""
     async with desk.running(saving(desk, how)):
         await desk.reaches(state="failing", offset=first)
+        desk.errors.clear()
+        await wait_out(clock, LONG_S)
+        await desk.has_handled(1, 2)
+
+
+async def test_it_is_retried_after_a_rollback(desk, first, clock):
+    """`save_offset_tx` is final only if it commits."""
+    async with desk.running(saving(desk, "rollback")):
+        assert (await desk.reaches(state="failing")).failure.offset == first
         desk.errors.clear()
         await wait_out(clock, LONG_S)
         await desk.has_handled(1, 2)
@@ -80,9 +93,8 @@ async def test_a_save_by_other_code_during_the_attempt_frees_it(desk, first, how
 
 
 @in_memory
-async def test_an_unreported_rollback_is_noticed(desk, first, clock, monkeypatch):
-    """A later save of the same offset by other code frees the consumer."""
-    monkeypatch.setattr(TxHandle, "_on_rollback", lambda *_: False)
+async def test_a_save_after_its_rollback_frees_it(desk, first, clock):
+    """Other code saves the same offset while the consumer waits for the retry."""
     async with desk.running(saving(desk, "rollback")):
         await desk.reaches(state="failing")
         await desk.stream.save_offset("ledger", first)
@@ -177,3 +189,124 @@ async def test_it_becomes_a_dead_letter_without_rights_to_records(desk, first, m
         await desk.has_handled(2)
     assert desk.tried == [1, 2]
     assert [each["offset"] for each in await desk.jobs("dead")] == [first]
+
+
+def errors_after_commit(caplog):
+    """Return the errors that were logged instead of being retried."""
+    name = "alkstore.event.failed_after_commit"
+    return [r.exc_info[1] for r in caplog.records if getattr(r, "event_name", "") == name]
+
+
+@pytest.mark.parametrize(
+    ("error", "options"),
+    [
+        (OSError("no mail"), {}),
+        (DatabaseError("away"), {}),
+        (OSError("no mail"), {"max_attempts": 1}),
+        (Fail("no"), {"dead_letter": "dead"}),
+    ],
+)
+async def test_a_committed_save_is_final(desk, caplog, error, options):
+    """The error is logged. The event is neither retried nor treated as poisoned."""
+    desk.errors[1] = error
+    await desk.publish(1, 2)
+    async with desk.running(saving(desk, "commit"), **options):
+        await desk.has_handled(2)
+    assert (desk.tried, await desk.jobs("dead")) == ([1, 2], [])
+    assert errors_after_commit(caplog) == [error]
+
+
+@in_memory
+@pytest.mark.usefixtures("first")
+async def test_it_is_final_after_a_plain_save_too(desk):
+    """The transaction may have applied the event, so a retry would repeat that."""
+
+    async def handle(number: int, event: StreamEvent):
+        await desk.stream.save_offset("ledger", event.offset)
+        await saving(desk, "commit")(number, event)
+
+    async with desk.running(handle):
+        await desk.has_handled(2)
+    assert desk.tried == [1, 2]
+
+
+@in_memory
+@pytest.mark.usefixtures("first")
+async def test_an_outage_after_the_commit_does_not_lead_to_a_retry(desk, caplog, monkeypatch):
+    """The consumer cannot read its offset at first."""
+    read = Offsets.read_committed
+
+    async def fail_once(_):
+        monkeypatch.setattr(Offsets, "read_committed", read)
+        raise DatabaseError("away")
+
+    monkeypatch.setattr(Offsets, "read_committed", fail_once)
+    async with desk.running(saving(desk, "commit")):
+        await desk.has_handled(2)
+    assert (desk.tried, len(errors_after_commit(caplog))) == ([1, 2], 1)
+
+
+@in_memory
+@pytest.mark.usefixtures("first")
+async def test_a_shutdown_ends_the_wait_for_an_answer(desk, monkeypatch):
+    """The next worker starts from whichever offset is saved."""
+
+    async def fail(_):
+        raise DatabaseError("away")
+
+    monkeypatch.setattr(Offsets, "read_committed", fail)
+    async with desk.running(saving(desk, "commit"), grace=LONG_S):
+        await until(lambda: desk.tried)
+    assert desk.tried == [1]
+
+
+@pytest.mark.usefixtures("first")
+async def test_a_commit_that_outlasts_the_handler_is_final(desk, caplog, monkeypatch):
+    """The handler has given up on its transaction, which the server commits only later."""
+    is_read, read, commits = asyncio.Event(), Offsets.read_committed, []
+
+    async def reading(offsets):
+        is_read.set()
+        return await read(offsets)
+
+    async def commit_late(event, is_saved):
+        async with desk.store.transaction() as tx:
+            await tx.save_offset_tx(*NAMES, event.offset)
+            is_saved.set()
+            await is_read.wait()
+            await asyncio.sleep(0.1)
+
+    async def handle(number: int, event: StreamEvent):
+        if number == 1:
+            commits.append(asyncio.create_task(commit_late(event, is_saved := asyncio.Event())))
+            await is_saved.wait()
+        await desk.handle(number)
+
+    monkeypatch.setattr(Offsets, "read_committed", reading)
+    async with desk.running(handle):
+        await desk.has_handled(2)
+    await asyncio.gather(*commits)
+    assert (desk.tried, len(errors_after_commit(caplog))) == ([1, 2], 1)
+
+
+@pytest.mark.parametrize("kind", ["async", "plain"])
+async def test_a_timeout_after_the_commit_is_final(desk, clock, caplog, kind):
+    """The next event still waits for a plain function to return."""
+    loop = asyncio.get_running_loop()
+    gate = desk.gates[1] = asyncio.Event()
+    handle = saving(desk, "commit")
+
+    def plain(number: int, event: StreamEvent):
+        asyncio.run_coroutine_threadsafe(handle(number, event), loop).result()
+
+    await desk.publish(1, 2)
+    async with desk.running(handle if kind == "async" else plain, timeout=5, max_attempts=1):
+        await until(lambda: desk.tried)
+        await wait_out(clock, 5)
+        if kind == "plain":
+            await until(lambda: "cannot be cancelled" in caplog.text)
+            assert desk.tried == [1]
+            gate.set()
+        await until(lambda: 2 in desk.handled)
+    assert desk.tried == [1, 2]
+    assert [type(error) for error in errors_after_commit(caplog)] == [TimeoutError]

@@ -83,7 +83,7 @@ def test_backend_passes_its_cases_under_the_test_runner(run):
     """A sample Django project uses alkstore as its backend for `django.tasks`. The project's tests
     of results, retries and priorities (`shop/backend_cases.py`) pass under `django test`.
     """
-    assert "Ran 24 tests" in run("django", "test", "shop.backend_cases")
+    assert "Ran 26 tests" in run("django", "test", "shop.backend_cases")
 
 
 @pytest.mark.repeat  # `django6` runs it on SQLite.

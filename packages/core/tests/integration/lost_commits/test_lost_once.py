@@ -371,3 +371,95 @@ async def test_rolled_back_two_phase_transaction_is_no_loss(bank):
             await book(client, "debit")
 
     assert await across_failover(bank, "connection-psycopg", roll_back) == (1, ["credit"])
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "SELECT CASE WHEN true THEN 1 ELSE 2 -- the usual fee\n END",
+        "SELECT CASE WHEN true THEN 1 /* the usual fee */ END",
+        "SELECT 'a; commit', 1 AS \"b; end\" -- c; begin",
+        "DO $body$ DECLARE n int; BEGIN n := 1; END $body$",
+    ],
+)
+async def test_comments_and_quoted_text_do_not_hide_a_rollback(bank, query):
+    """Only the text of a query says whether asyncpg has committed."""
+    bank.loses = False
+
+    async def roll_back(client):
+        async with undone(client.transaction()):
+            await book(client, "debit")
+            await client.execute(query)
+
+    assert await across_failover(bank, "raw-asyncpg", roll_back) == (1, ["credit"])
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "-- early\nEND",
+        "SELECT '--'; -- it's early\n commit",
+        "SELECT 1 AS a$b$; COMMIT; SELECT 1 AS c$b$",
+        "SELECT E'\\''; COMMIT; SELECT ''",
+        "SELECT 1 /* /* */ ' */; COMMIT; SELECT ''",
+    ],
+)
+async def test_comments_and_quoted_text_do_not_hide_a_commit(bank, query):
+    """The rollback that follows must not excuse the loss of that commit."""
+
+    async def debit(client):
+        async with undone(client.transaction()):
+            await book(client, "debit")
+            await client.execute(query)
+
+    assert await across_failover(bank, "raw-asyncpg", debit) == (2, ["debit", "credit"])
+
+
+@pytest.mark.parametrize("kind", [*WATCHED, "store"])
+@pytest.mark.parametrize("is_lost_later", [False, True])
+async def test_open_once_is_checked_only_after_its_commit(bank, kind, is_lost_later):
+    """Another transaction's check cannot see its marker, and must look again afterwards."""
+    bank.loses = False
+
+    @contextlib.asynccontextmanager
+    async def debiting():
+        if kind == "store":
+            async with bank.store.transaction() as tx:
+                assert await current_job().once(tx, "debit")
+                yield
+        else:
+            async with connect(kind, bank.url) as client, client.transaction():
+                assert await current_job().once(client.subject, "debit")
+                yield
+
+    @bank.task()
+    async def transfer():
+        bank.runs += 1
+        async with debiting():
+            await bank.fail_over_async()
+            await bank.book("fee")
+        if is_lost_later and bank.runs == 1:
+            marker = keys.once(current_job().id, "debit")
+            await (await Records(bank.store).writer()).delete_record(marker, None)
+        await bank.book("credit")
+
+    status = await bank.finish(await transfer.enqueue())
+    assert (status.state, bank.runs) == ("succeeded", 1 + is_lost_later)
+    assert bank.ledger() == ["fee", "credit"]
+
+
+@pytest.mark.parametrize("kind", ["raw-asyncpg", "connection-psycopg"])
+async def test_commit_in_plain_sql_ends_the_transaction(bank, kind):
+    """Its block is still open when the job builds on the commit, which is lost."""
+
+    @bank.task()
+    async def transfer():
+        bank.lag()
+        async with connect(kind, bank.url) as client, client.transaction():
+            await book(client, "debit")
+            await client.execute("COMMIT")
+            await bank.fail_over_async()
+            await bank.book("credit")
+
+    await bank.finish(await transfer.enqueue())
+    assert bank.ledger() == ["debit", "credit"]

@@ -302,3 +302,17 @@ async def test_assert_enqueued_finds_an_sql_job_in_its_tasks_queue(store, client
     insert(client)
     for queue, count in (None, 1), ("urgent", 1), ("other", 0):
         await assert_enqueued(task.using(queue=queue), count=count)
+
+
+async def test_at_most_once_applies_to_a_job_from_sql(client, store):
+    """The worker gives the job its task's options before it marks the start."""
+    app, starts = App(store), []
+
+    @app.task(name="t", at_most_once=True)
+    async def pay() -> None:
+        starts.append(1)
+        raise OSError
+
+    await asyncio.to_thread(insert, client)
+    await drain(app, advance=True, collect_errors=True)
+    assert (starts, (await store.queue("t").stats()).dead) == ([1], 1)

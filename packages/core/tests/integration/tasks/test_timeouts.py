@@ -193,3 +193,25 @@ def test_using_rejects_an_invalid_timeout(timeout):
     """
     with pytest.raises((TypeError, ValueError), match=f"timeout must be .*, not {timeout!r}"):
         App().task(name="t")(lambda: None).using(timeout=timeout)
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+async def test_interrupt_on_an_async_task_warns_once(store, caplog):
+    """Other tasks get no warning, and the jobs run."""
+    app = App(store)
+
+    async def nothing() -> None: ...
+
+    tasks = [
+        app.task(lambda: None, name="plain", interrupt=True, keep_result=60),
+        *(
+            app.task(nothing, name=name, interrupt=flag, keep_result=60)
+            for name, flag in (("ignored", True), ("usual", False))
+        ),
+    ]
+    refs = [await task.enqueue() for task in tasks for _ in range(2)]
+    await app.run(burst=True, signals=False)
+    (warning,) = [r.getMessage() for r in caplog.records if "interrupt=True" in r.getMessage()]
+    assert "'ignored'" in warning
+    assert "a coroutine that blocks cannot be interrupted" in warning
+    assert {(await ref.status()).state for ref in refs} == {"succeeded"}

@@ -81,6 +81,16 @@ class Cases:
                 assert [TypeError] * attempts == [e.exception_class for e in result.errors]
         assert [TypeError] * 2 == [record.exc_info[0] for record in logs.records]
 
+    def test_at_most_once(self):
+        """The option overrides `max_attempts` once the task has started."""
+        options = {"at_most_once": True, "max_attempts": 3}
+        backend = {**settings.TASKS["default"], "OPTIONS": options}
+        with self.settings(TASKS={"default": backend}), self.assertLogs(tasks.__name__, "ERROR"):
+            result = add.enqueue(1, "a")
+            drain(app, collect_errors=True)
+            result.refresh()
+        assert ("FAILED", 1) == (result.status, result.attempts)
+
     def test_retry_on(self):
         """With `retry_on`, only those exceptions are retried."""
         for kind, status in (TypeError, "READY"), (KeyError, "FAILED"):
