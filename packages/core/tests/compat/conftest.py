@@ -24,23 +24,26 @@ pytest.register_assert_rewrite("sample_flows")
 
 
 def pytest_configure(config):
-    """Register this suite's marker."""
-    config.addinivalue_line(
-        "markers", "one_engine_if_older: before the latest release, one engine's case is a `repeat`"
-    )
+    """Register this suite's markers."""
+    for line in (
+        "newest_recording: no later release has recorded this case's sample",
+        "one_engine_if_older: before the newest recording, one engine's case is a `repeat`",
+    ):
+        config.addinivalue_line("markers", line)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Make the cases of older releases `slow`, and let marked ones take turns on the engines."""
+    """Make the cases of older recordings `slow`, and let marked ones take turns on the engines."""
     for item in items:
         params = item.callspec.params if hasattr(item, "callspec") else {}
-        if params.get("release", LATEST) != LATEST:
-            item.add_marker(pytest.mark.slow)
+        if params.get("release", LATEST) == LATEST or item.get_closest_marker("newest_recording"):
+            continue
+        item.add_marker(pytest.mark.slow)
         if item.get_closest_marker("one_engine_if_older"):
             version, engine = params["release"], params["engine"]
             repeated = ("sqlite", "postgres")[list(RELEASES).index(version) % 2]
-            if version != LATEST and engine == repeated:
+            if engine == repeated:
                 item.add_marker(pytest.mark.repeat)
 
 

@@ -78,8 +78,9 @@ def execute(line, postgres_url="", **variables):
 
 def command(release, line, postgres_url=""):
     """Run commands separated by `;` on fresh data, and return the facts about the last one."""
-    if "{ref}" in line:
-        line = line.replace("{ref}", release.recorded("sqlite_branches")["refs"]["succeeded"])
+    if "{ref}" in line.lower():
+        ref = release.recorded("sqlite_branches")["refs"]["succeeded"]
+        line = line.replace("{ref}", ref).replace("{REF}", ref.upper())
     with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
         if "--help" not in line:
             release.copy_files(directory)

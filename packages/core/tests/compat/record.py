@@ -3,8 +3,14 @@
     CHECKOUT/.venv/bin/python packages/core/tests/compat/record.py CHECKOUT
 
 CHECKOUT is a checkout of a commit listed in `releases.py`, in which `make dev` has been run.
+
+Record only the samples whose format or behaviour is new in the release, because all of them take
+10 MB. List those in `ADDED` or `CHANGED` in `releases.py`. The API, commands, settings and code are
+always recorded, and a probe of HTTP routes if its facts differ from the inherited ones.
+
 For a new release, first copy `commands.json` from the previous one and add command lines to it.
-In a line, `{ref}` stands for the id of a finished job in `branches.sqlite`.
+In a line, `{ref}` stands for the id of a finished job in `branches.sqlite`, and `{REF}` for
+the same in capitals.
 Job ids can differ between recordings, so check the exit codes of the lines that name one.
 """
 
@@ -247,10 +253,11 @@ def run_flows(kind, name, url):
         mock.patch(handle, side_effect=asyncio.Event().wait).start()
 
     async def work():
-        clock = alkstore_core.ManualClock(writing.MIDNIGHT - 10)
+        clock = alkstore_core.ManualClock(writing.MIDNIGHT - getattr(writing, "LEAD_S", 10))
         async with alkstore_core.open_store(url, clock=clock) as store:
             flows = getattr(sample, kind.title())(store, recording=True)
-            async with flows.working():
+            other = getattr(writing, "other_worker", lambda *_: contextlib.nullcontext())
+            async with flows.working(), other(url, clock):
                 try:
                     save(name, await writing.before_the_kill(flows, clock, stall))
                 except Exception:  # noqa: BLE001 - the worker would wait for its jobs forever.
@@ -308,15 +315,19 @@ async def record_kept(name, url):
         save(name, await project.read(store))
 
 
+async def record_probe(probe, scratch):
+    """Record the facts about some HTTP routes, unless the release inherits the same ones."""
+    name = probe.__name__
+    (RELEASE.directory / f"{name}.json").unlink(missing_ok=True)
+    (directory := scratch / name).mkdir()
+    facts = await probe(RELEASE, directory)
+    if not RELEASE.path(f"{name}.json").exists() or facts != RELEASE.recorded(name):
+        save(name, facts)
+
+
 async def record_later_features(scratch, databases, pg_dump):
     """Write the databases with workflows and with Celery's data, and record their routes."""
-    names = ["flows", "celery"]
-    names += ["branches"] if RELEASE.has_branches else []
-    names += ["forks", "enqueues", "kept"] if RELEASE.has_forks else []
-    names += ["strict", "holds", "sets", "models"] if RELEASE.has_holds else []
-    names += ["conversations", "replays", "trims"] if RELEASE.has_conversations else []
-    names += ["chains", "incidents"] if RELEASE.has_chains else []
-    for name in names:
+    for name in (each for each in RELEASE.samples if each != "store"):
         path = scratch / f"{name}.sqlite"
         with databases.empty() as postgres:
             for engine, url in (("sqlite", f"sqlite:///{path}"), ("postgres", postgres)):
@@ -329,14 +340,9 @@ async def record_later_features(scratch, databases, pg_dump):
                     await record_flows(name, f"{engine}_{name}", url)
             back_up(path)
             dump(pg_dump, postgres, name)
-    routes = importlib.import_module("route_probes")
-    later = [routes.search_page] if RELEASE.has_branches else []
-    later += [routes.fork_page] if RELEASE.has_forks else []
-    later += [routes.hold_page] if RELEASE.has_holds else []
-    later += [routes.conversation_page] if RELEASE.has_conversations else []
-    later += [routes.incident_page] if RELEASE.has_chains else []
-    for probe in (routes.sharded_page, routes.metrics, *later):
-        save(probe.__name__, await probe(RELEASE, scratch / probe.__name__))
+    for probe, first in importlib.import_module("route_probes").PROBES.items():
+        if RELEASES[first] in RELEASE.lineage:
+            await record_probe(probe, scratch)
 
 
 def record_names(checkout, scratch):
@@ -404,11 +410,8 @@ def record_commands(url):
 
 
 async def record_data(scratch, url, pg_dump):
-    """Write the database fixtures, and record the HTTP responses."""
+    """Write the sample `store`, and the files of the local stores."""
     files, path = RELEASE.directory / "files", scratch / "store.sqlite"
-    shutil.rmtree(files, ignore_errors=True)
-    files.mkdir()
-
     await record_store("sqlite", partial(SqliteStore, path), partial(back_up, path))
     await record_store(
         "postgres", partial(PostgresStore, url), partial(dump, pg_dump, url, "postgres")
@@ -420,8 +423,6 @@ async def record_data(scratch, url, pg_dump):
         save("local", await sample_data.write_local(kv, queue))
     for local in scratch.glob("local*.sqlite"):
         shutil.copy(local, files)
-    save("status_page", await probes.status_page(RELEASE, scratch / "page"))
-    save("queue_owner", await probes.queue_owner(RELEASE, scratch))
 
 
 def main():
@@ -447,11 +448,16 @@ def main():
         server = cluster.server()
         stack.callback(server.stop)
         scratch = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        asyncio.run(record_data(scratch, server.url, cluster.bin / "pg_dump"))
+        shutil.rmtree(RELEASE.directory / "files", ignore_errors=True)
+        (RELEASE.directory / "files").mkdir()
+        if "store" in RELEASE.samples:
+            asyncio.run(record_data(scratch, server.url, cluster.bin / "pg_dump"))
         if RELEASE.has_flows:
             databases = stack.enter_context(contextlib.closing(servers.Databases(server.url)))
             asyncio.run(record_later_features(scratch, databases, cluster.bin / "pg_dump"))
             record_names(checkout, scratch)
+        for probe in (probes.status_page, probes.queue_owner):
+            asyncio.run(record_probe(probe, scratch))
         record_commands(server.url)
 
 

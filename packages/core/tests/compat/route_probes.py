@@ -101,6 +101,11 @@ INCIDENT_ACTIONS = (
     "/remove-consumer?stream=örders&consumer=moved",
     "/trim?stream=örders&horizon=1",
 )
+DEATH_PAGES = {
+    "/": "run-schedule?name=dying",
+    "/workers": "bäd disk",
+    "/shards/eu/job?ref={ref}": 'data-state="dropped"',
+}
 
 
 def _client(app):
@@ -260,6 +265,20 @@ async def incident_page(release, directory):
     return found
 
 
+async def death_page(release, directory):
+    """Return the facts about the pages and metrics that release 0.9 added to."""
+    release.copy_files(directory)
+    ref = release.recorded("sqlite_leftovers")["refs"]["dropped"]
+    async with (
+        SqliteStore(directory / "deaths.sqlite", clock=ManualClock(MIDNIGHT)) as main,
+        SqliteStore(directory / "leftovers.sqlite", clock=ManualClock(MIDNIGHT)) as shard,
+        _client(status_app(App(main, shards={"eu": shard}), token=TOKEN, actions=True)) as client,
+    ):
+        found = await _shown(client, DEATH_PAGES, ref)
+        found["/metrics"] = _labels(await client.get("/metrics"))
+    return found
+
+
 async def metrics(release, directory):
     """Return the facts about a scrape, including the name and labels of each metric."""
     release.copy_files(directory)
@@ -275,3 +294,16 @@ def _labels(response):
     samples = re.findall(r"^(\w+)\{(.*)\}", response.text, re.MULTILINE)
     labels = {f"{name} {label}" for name, text in samples for label in re.findall(r'(\w+)="', text)}
     return sorted(labels)
+
+
+PROBES = {
+    sharded_page: "0.3",
+    metrics: "0.3",
+    search_page: "0.4",
+    fork_page: "0.5",
+    hold_page: "0.6",
+    conversation_page: "0.7",
+    incident_page: "0.8",
+    death_page: "0.9",
+}
+"""Each probe, and the first release on which it can run."""

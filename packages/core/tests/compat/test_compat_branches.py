@@ -7,7 +7,7 @@ recorded release saved, and `:new` one that the current code computed.
 import re
 
 import pytest
-from releases import LATEST, WITH_BRANCHES
+from releases import each_recording, newest
 from sample_branches import BRANCHING, Branches
 from sample_data import HEADERS, known_fields
 from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
@@ -16,7 +16,7 @@ from write_branches import read
 from alkstore_core import ManualClock, decode_payload, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_BRANCHES, indirect=True)
+pytestmark = each_recording("branches")
 
 AT_ONCE = ("at signal", "at fail", "unnoticed", "before its signal", "reminded")
 """The label suffixes of the workflows that can finish while the recorded waits last."""
@@ -52,7 +52,7 @@ async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, e
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on(f"sqlite-{LATEST}|0.5")
+@pytest.mark.repeat_on(f"sqlite-{newest('branches')}|0.5")
 async def test_old_workflows_with_branches_finish_under_the_current_code(flows, refs, clock):
     """A worker of an earlier release was killed in the middle of workflows with concurrent
     branches. The current code finishes each with the right result, and repeats no saved step.

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from celery_kept_project import SUCCEEDED, read, tasks
-from releases import LATEST, WITH_FORKS
+from releases import each_recording, newest
 from sample_data import DECADES, START, known_fields
 from sample_flows import eventually
 
@@ -17,7 +17,7 @@ from alkstore_core import ManualClock, open_store
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import ExternalWorker
 
-pytestmark = pytest.mark.parametrize("release", WITH_FORKS, indirect=True)
+pytestmark = each_recording("kept")
 
 RESULTS = {
     "failed": ["failed:new", "naïve ☃"],
@@ -56,7 +56,7 @@ async def test_old_celery_history_reads_the_same(release, engine, restored):
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on(f"postgres-{LATEST}")
+@pytest.mark.repeat_on(f"postgres-{newest('kept')}")
 async def test_old_celery_tasks_can_be_redriven_and_rerun(restored):
     """An earlier release stored Celery tasks that had failed, succeeded or been cancelled. The
     current code redrives the failed tasks and reruns a successful one. A current worker runs them

@@ -6,7 +6,7 @@
 from datetime import timedelta
 
 import pytest
-from releases import WITH_CHAINS
+from releases import each_recording
 from sample_chains import KEYS, LINES, TOPIC, Chains
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
@@ -15,7 +15,7 @@ from write_chains import read
 from alkstore_core import ManualClock, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_CHAINS, indirect=True)
+pytestmark = each_recording("chains")
 
 RESULTS = {
     "in a step": "first:old hang:new",

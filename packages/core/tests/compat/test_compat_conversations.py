@@ -4,7 +4,7 @@
 """
 
 import pytest
-from releases import WITH_CONVERSATIONS
+from releases import each_recording
 from sample_conversations import CONTINUED, MANY, TOPIC, Conversations, is_intact
 from sample_data import HEADERS, known_fields
 from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
@@ -14,7 +14,7 @@ from write_conversations import read
 from alkstore_core import ManualClock, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_CONVERSATIONS, indirect=True)
+pytestmark = each_recording("conversations")
 
 PUBLISHED = {
     "waiting": "a b",

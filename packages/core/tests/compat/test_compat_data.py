@@ -1,11 +1,13 @@
 """Data written by an earlier release opens complete and can be processed."""
 
 import pytest
+from releases import each_recording
 from sample_data import NOW, PAYLOAD, known_fields, next_numbers, read_store
 
 from alkstore_core import decode_payload
 from alkstore_localstores import LocalKv, LocalQueue
 
+pytestmark = each_recording("store")
 each_driver = pytest.mark.parametrize("driver", ["sqlite3", "turso"])
 
 

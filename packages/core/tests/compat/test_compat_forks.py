@@ -7,7 +7,7 @@ recorded release saved, and `:new` one that the current code computed.
 import re
 
 import pytest
-from releases import WITH_FORKS
+from releases import each_recording
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
 from sample_forks import DYING, FORKING, Forks
@@ -16,7 +16,7 @@ from write_forks import read
 from alkstore_core import ManualClock, decode_payload, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_FORKS, indirect=True)
+pytestmark = each_recording("forks")
 
 AT_ONCE = ("at signal", "at fail", "unnoticed", "finished")
 """The label suffixes of the workflows that can finish while the recorded waits last."""

@@ -4,7 +4,7 @@ A job's label is the change in `sample_holds.py` that has held it.
 """
 
 import pytest
-from releases import LATEST, WITH_HOLDS
+from releases import each_recording, newest
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, eventually, outcomes
 from sample_holds import REASONS, UNTIL_A_DEPLOY, UNTIL_RUN_NOW, Holds
@@ -14,7 +14,7 @@ from write_holds import held, read
 from alkstore_core import ManualClock, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_HOLDS, indirect=True)
+pytestmark = each_recording("holds")
 
 SIGNALLED = {"raises", "map"}
 """The jobs to which the recorded release has sent their signal."""
@@ -76,7 +76,7 @@ async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on(f"sqlite-{LATEST}")
+@pytest.mark.repeat_on(f"sqlite-{newest('holds')}")
 async def test_old_held_jobs_finish_after_a_rollback_or_run_now(store, recorded, clock):
     """The current code is deployed with the workflow as it was before the bad change. The held jobs
     go on by themselves, except those that need Run now. Then they, their parent and the rest of

@@ -1,7 +1,7 @@
 """The setbacks and consumers' states that a killed worker has reported keep working."""
 
 import pytest
-from releases import WITH_CHAINS
+from releases import each_recording
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, eventually, outcomes
 from sample_incidents import CONSUMERS, REPEATS, STREAM, Incidents
@@ -10,7 +10,7 @@ from write_incidents import CODES, read
 from alkstore_core import ManualClock, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_CHAINS, indirect=True)
+pytestmark = each_recording("incidents")
 
 
 @pytest.fixture

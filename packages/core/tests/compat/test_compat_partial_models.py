@@ -3,7 +3,7 @@
 import asyncio
 
 import pytest
-from releases import WITH_HOLDS
+from releases import each_recording
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
 from sample_models import CHANGE, SET, SET_IN_BATCH, Change, Models, set_fields
@@ -13,7 +13,7 @@ from write_models import read
 from alkstore_core import ManualClock, StopToken, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_HOLDS, indirect=True)
+pytestmark = each_recording("models")
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ attempt limit and headers. The first header says which release ran the `on_enque
 from datetime import UTC, datetime
 
 import pytest
-from releases import WITH_FORKS
+from releases import each_recording
 from sample_data import known_fields
 from sample_enqueues import FUTURE, TASK, Enqueues
 from sample_flows import MIDNIGHT, WAIT, outcomes
@@ -17,7 +17,7 @@ from alkstore_core import ManualClock, open_store
 from alkstore_core.fleet import Fleet
 from alkstore_mem.testing import assert_enqueued
 
-pytestmark = pytest.mark.parametrize("release", WITH_FORKS, indirect=True)
+pytestmark = each_recording("enqueues")
 
 DEFAULTS = (TASK, 2, 7)
 AT_ONCE = {

@@ -1,7 +1,7 @@
 """A replay uses the argument digests, set orders and rejected signals of an earlier release."""
 
 import pytest
-from releases import WITH_CONVERSATIONS
+from releases import each_recording
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
 from sample_replays import STOP, Replays
@@ -11,7 +11,7 @@ from write_replays import read
 
 from alkstore_core import ManualClock, open_store
 
-pytestmark = pytest.mark.parametrize("release", WITH_CONVERSATIONS, indirect=True)
+pytestmark = each_recording("replays")
 
 RESULTS = {
     "same arguments": "ship:old sleep after:new",

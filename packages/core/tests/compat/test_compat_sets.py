@@ -4,7 +4,7 @@ This process hashes text with another seed than the recorded one, which was rand
 """
 
 import pytest
-from releases import WITH_HOLDS
+from releases import each_recording
 from sample_flows import MIDNIGHT, WAIT, outcomes
 from sample_sets import SAVED, Sets
 
@@ -13,7 +13,7 @@ from alkstore_core import ManualClock, open_store
 
 @pytest.mark.slow
 @pytest.mark.one_engine_if_older
-@pytest.mark.parametrize("release", WITH_HOLDS, indirect=True)
+@each_recording("sets")
 async def test_an_old_loop_over_a_set_resumes_in_its_order(release, engine, restored):
     """A worker of an earlier release was killed while tasks and workflows were halfway through a
     loop over a set, from an argument or from a checkpoint. A current worker takes the items in the

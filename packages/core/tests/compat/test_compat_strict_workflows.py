@@ -7,7 +7,7 @@ recorded release saved, and `:new` one that the current code computed.
 import re
 
 import pytest
-from releases import WITH_HOLDS
+from releases import each_recording
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, WAIT, outcomes
 from sample_strict import RESULTS, Strict
@@ -16,7 +16,7 @@ from write_strict import read
 from alkstore_core import ManualClock, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_HOLDS, indirect=True)
+pytestmark = each_recording("strict")
 
 
 @pytest.fixture

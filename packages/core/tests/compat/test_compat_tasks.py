@@ -3,17 +3,16 @@
 import asyncio
 
 import pytest
-from releases import LATEST, WITH_TASKS
+from releases import WITH_TASKS, each_recording
 from sample_data import NOW, known_fields
 from sample_tasks import INVOICE, KEY, LEASE, Sample, until
 
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import TaskCancelled, TaskFailed
 
-VERSIONS = [pytest.param(v, marks=() if v == LATEST else pytest.mark.slow) for v in WITH_TASKS]
-each_release = pytest.mark.parametrize("release", VERSIONS, indirect=True)
+each_release = each_recording("store", WITH_TASKS)
 # From 0.3, a result commits with the acknowledgement.
-only_0_2 = pytest.mark.parametrize("release", VERSIONS[:1], indirect=True)
+only_0_2 = each_recording("store", ["0.2"])
 
 
 class Recorded(Sample):

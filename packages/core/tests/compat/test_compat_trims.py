@@ -1,14 +1,14 @@
 """The events that an earlier release trimmed before a consumer read them are still reported."""
 
 import pytest
-from releases import WITH_CONVERSATIONS
+from releases import each_recording
 from sample_flows import MIDNIGHT
 from sample_trims import STREAM
 
 from alkstore_core import ManualClock, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_CONVERSATIONS, indirect=True)
+pytestmark = each_recording("trims")
 
 
 @pytest.fixture

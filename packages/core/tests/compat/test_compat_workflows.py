@@ -8,7 +8,7 @@ import copy
 import functools
 
 import pytest
-from releases import WITH_FLOWS
+from releases import each_recording
 from sample_data import HEADERS, known_fields
 from sample_flows import MIDNIGHT, ORDERED, WAIT, Flows, eventually
 from sample_tasks import KEY
@@ -17,7 +17,7 @@ from write_flows import read
 from alkstore_core import ManualClock, decode_payload, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.parametrize("release", WITH_FLOWS, indirect=True)
+pytestmark = each_recording("flows")
 
 # Each job's result or final state, and the steps that the current code runs for it.
 AT_ONCE = {
