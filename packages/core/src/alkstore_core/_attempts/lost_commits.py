@@ -12,9 +12,9 @@ if TYPE_CHECKING:
 
 # Findings show only the start of an error, so the risk comes early.
 _NOT_REPEATED: Final = (
-    "the database has lost commits of this job, and max_attempts=1 forbids another run; a redrive "
-    "runs it from the start and may repeat effects outside the database, because it skips only "
-    "the once blocks and checkpoints that the database still has"
+    "the database has lost commits of this job, and max_attempts=1 or at_most_once forbids "
+    "another run; a redrive runs it from the start and may repeat effects outside the database, "
+    "because it skips only the once blocks and checkpoints that the database still has"
 )
 
 

@@ -182,3 +182,23 @@ async def test_a_call_that_never_starts_is_not_waited_for(scene, clock):
         scene.release.set()
         await busy
     assert "old begins" not in scene.events
+
+
+@on_memory
+async def test_a_job_whose_outcome_is_saved_does_not_wait(scene, clock):
+    """A middleware has acknowledged it, so it has no claim left to keep."""
+
+    async def ack_first(handle, call_next):
+        await handle.ack()
+        await call_next()
+
+    @scene.app.task(timeout=5, global_concurrency=1, middlewares=[ack_first])
+    async def save() -> None:
+        await asyncio.to_thread(scene.write, "old")
+
+    await save.enqueue()
+    async with running(scene.app):
+        await until(lambda: scene.events)
+        await clock.advance(5)
+        await until(lambda: scene.is_waiting)
+    assert not scene.warnings()

@@ -13,6 +13,7 @@ from alkstore_core import App, DatabaseError, DeadJob, copy_store, current_job
 from alkstore_core._store.records import Records
 from alkstore_core.worker import Retry, Snooze, TaskFailed
 from alkstore_core.worker._tasks.execution import at_most_once
+from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 
@@ -372,9 +373,33 @@ class TestWarning:
         release.set()
         assert not logged(caplog, "job.starts_again")
 
-    async def test_a_job_that_has_not_started_gets_none(self, app, caplog, starts, hang):
-        task = app.task(lambda: None, name="pay", max_attempts=1, middlewares=[lambda *_: hang()])
+    async def test_a_job_that_has_not_started_gets_none(
+        self, app, caplog, starts, hang, monkeypatch
+    ):
+        monkeypatch.setattr(TaskAttempt, "start_workflow", lambda *_: hang())
+        task = app.workflow(lambda: None, name="pay", max_attempts=1)
         await task.enqueue()
         async with running(app):
             await until(lambda: starts)
         assert not logged(caplog, "job.starts_again")
+
+
+@on_memory
+async def test_a_rate_limit_counts_from_the_call(app, clock, starts, after_marker):
+    """A slow marker must not bring two calls closer together than the limit allows."""
+
+    @app.task(at_most_once=True, rate_limit="1/10s")
+    async def pay() -> None:
+        starts.append(clock.now())
+
+    async def has_started_twice():
+        if starts:
+            await clock.advance(1)
+        return len(starts) == 2
+
+    after_marker(lambda: clock.advance(4))
+    for _ in range(2):
+        await pay.enqueue()
+    async with running(app):
+        await until(has_started_twice)
+    assert starts[1] - starts[0] >= 10

@@ -17,6 +17,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.worker import TaskCancelled, TaskFailed
 from alkstore_core.worker._loop.jobs import deaths
 from alkstore_core.worker._loop.jobs.loop import ALERTS_S
+from alkstore_core.worker._tasks.worker import TaskWorker
 from alkstore_mem.testing import drain
 
 DAY = 86_400
@@ -222,3 +223,37 @@ async def test_a_job_that_has_timed_out_and_then_ends_is_cancelled(trips, store,
     assert trips.events == ["clean-up"]
     assert not await stored_job(store, ref)
     assert "is dead after" not in caplog.text
+
+
+async def test_a_job_that_fails_before_its_worker_sees_the_request(trips, monkeypatch):
+    """A worker that only polls, or is shutting down, learns of a request late or never."""
+    monkeypatch.setattr(TaskWorker, "cancel", lambda *_: None)
+
+    async def book():
+        assert await ref.cancel()
+
+    @trips.app.workflow(**trips.options)
+    async def failing() -> None:
+        current_job().on_cancel(trips.release.bind())
+        await current_job().step("book", book)
+        raise OSError
+
+    ref = await failing.enqueue()
+    async with running(trips.app):
+        with pytest.raises(TaskCancelled):
+            await ref.result()
+    await trips.settle()
+    assert trips.events == ["clean-up"]
+
+
+@on_memory
+async def test_the_cancelled_job_is_kept_only_if_its_task_still_allows_that(trips, store):
+    """The worker's code has `keep_finished=None`, unlike the producer's."""
+    await trips.claim(ref := await trips.trip.enqueue())
+    assert await ref.cancel()
+    await trips.lose_worker()
+    newer = App(store)
+    newer.task(lambda: None, name="trip", keep_finished=None)
+    await newer.runners(store)[0].report_deaths()
+    assert await stored_job(store, ref) is None
+    assert await Records(store).reader().get_finished([ref.id]) == []
