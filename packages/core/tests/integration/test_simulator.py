@@ -12,6 +12,8 @@ import pytest
 
 pytestmark = pytest.mark.slow
 
+EPISODES = "--always at_most_once last_cancels executor_calls"
+
 
 def simulate(*arguments, module="simulator", status=0, **environment):
     """Run the simulator, and return what it printed."""
@@ -38,6 +40,15 @@ def simulate(*arguments, module="simulator", status=0, **environment):
         ("mem", 0, 7, "--holds"),
         ("mem", 40, 4, "--consumers"),
         ("mem", 2, 1, "--consumers"),  # A worker commits late, during a move.
+        ("mem", 0, 3, "--always at_most_once --failovers"),
+        ("mem", 2, 4, "--conversations --always last_cancels"),
+        ("mem", 116, 1, "--always last_cancels"),  # A job dies in a worker that is stopping.
+        ("sqlite", 0, 1, EPISODES),
+        pytest.param("postgres", 0, 1, EPISODES, marks=pytest.mark.repeat),
+        *(
+            pytest.param("mem", 20, 20, flags, marks=pytest.mark.repeat)
+            for flags in ("--always at_most_once executor_calls", "--always last_cancels")
+        ),
         pytest.param("mem", 8, 33, "--holds", marks=pytest.mark.repeat),
         ("sqlite", 50, 3, "--holds"),
         ("postgres", 60, 3, "--holds"),
@@ -90,6 +101,15 @@ def test_planted_bugs_are_caught():
     deploy leaves behind. For each, a seed fails with the bug and not without it.
     """
     assert simulate(module="simulator.conversations.planted").count("catches the bug") == 34
+
+
+@pytest.mark.timeout(600)
+def test_planted_attempt_bugs_are_caught():
+    """Bugs are planted that start a job with `at_most_once` twice or kill it unstarted, let a death
+    win over an accepted cancel, end a job's turn while its thread runs, or retry an event after its
+    `save_offset_tx` has committed. For each, a seed fails with the bug and not without it.
+    """
+    assert simulate(module="simulator.planted_attempts").count("catches the bug") == 18
 
 
 def test_resumed_branch_does_not_store_an_older_value_of_its_sibling(tmp_path):

@@ -21,6 +21,7 @@ from .consumers.generating import CONSUMERS, generate_consumers
 from .conversations.generating import TALK, generate_conversations
 from .databases import DATABASES
 from .determinism import real_time
+from .episodes import EPISODES, with_episodes
 from .failovers import SHARE, with_failovers
 from .holds import code, releases
 from .job_logs import with_logs
@@ -35,7 +36,7 @@ def parse(arguments=None):
     """Return the command's options."""
     parser = argparse.ArgumentParser(prog="simulator", description=__doc__)
     add = parser.add_argument
-    features = [*FEATURES, "unsaved_races", "strict", "switch", "holds", "logs"]
+    features = [*FEATURES, *EPISODES, "unsaved_races", "strict", "switch", "holds", "logs"]
     add("--engine", choices=DATABASES, default="mem")
     add("--seed", type=int, help="the first seed (default: a random one)")
     add("--count", type=int, help="how many seeds to run (default: 1 if --seed is given)")
@@ -86,6 +87,8 @@ def scenario_of(seed, options):
     draw = generate_conversations if options.conversations else draw
     draw = generate_consumers if options.consumers else draw
     scenario = draw(seed, options.without, options.always)
+    if draw is generate:
+        scenario = with_episodes(scenario, options.without, options.always)
     may_log = draw in {generate, generate_burst, generate_branching}
     scenario = with_logs(scenario, options.without, options.always) if may_log else scenario
     share = 1 if options.failovers or options.restarts else SHARE * (options.seed is None)

@@ -6,6 +6,7 @@ import math
 from alkstore_core.support.stored_names import SENT_HEADER
 
 from .check_logs import was_rejected_check
+from .check_starts import is_refusal
 from .history import VISIBILITY_S
 from .model import retry_delays
 
@@ -15,8 +16,8 @@ def check_claims(history):
     for job in history.jobs.values():
         claims = [each for each in history.claims[job.id] if SENT_HEADER not in each.row.headers]
         for claim in claims:
-            checks = (_options, _outcome, _interruption, _isolation) if claim.run else (_unused,)
-            for check in checks:
+            checks = (_options, _outcome, _interruption, _isolation, _turn)
+            for check in checks if claim.run else (_unused,):
                 if problem := check(history, job, claim):
                     at = f"{claim.began - 1000:.2f} s"
                     yield f"claim {check.__name__[1:]}", f"{job}, claimed at {at}, {problem}"
@@ -47,6 +48,8 @@ def _unused(history, job, claim):
         allowed.add("ack")
     if "unique_key" in job.options or not history.is_sound(claim) or job.has_hung:
         allowed |= {"dead", "retry"}
+    if is_refusal(claim):
+        allowed.add("dead")  # `check_starts` checks the cause.
     return claim.action not in allowed and f"did not run, but ended with {claim.action}"
 
 
@@ -54,7 +57,8 @@ def _outcome(history, job, claim):
     run, options, saved = claim.run, history.options(job), claim.settlement
     if saved is None or history.may_be_cancelled(job, claim.settled):
         return None
-    failure = "retry" if run.attempt < options.get("max_attempts", 3) else "dead"
+    is_single = options.get("at_most_once")
+    failure = "dead" if is_single or run.attempt >= options.get("max_attempts", 3) else "retry"
     kind = run.calls[-1].outcome if run.calls and not run.entered else None
     overtime = run.ended - run.began - options.get("timeout", math.inf)
     if claim.worker.grace_ends < claim.settled:
@@ -65,6 +69,8 @@ def _outcome(history, job, claim):
         expected, kind = failure, "timeout"
     elif run.is_disturbed or run.ending in {"interrupted", "rejected"}:
         return None
+    elif is_single and kind == "snooze":
+        expected, kind = "dead", None
     elif run.ending != "raised" or kind == "snooze" or was_rejected_check(history, run):
         expected = "ack" if run.ending == "returned" else "release"
     elif run.entered or kind == "fail" or (kind == "other" and options.get("retry_on")):
@@ -104,6 +110,17 @@ def _interruption(history, job, claim):
     if run.is_plain:
         return options.get("interrupt") and due < claim.worker.ended and run.ending == "returned"
     return f"ran {run.ended - due:.2f} s too long"
+
+
+def _turn(history, _job, claim):
+    """An interrupted job keeps its claim until its thread returns, or one claim's time is over."""
+    if not (end := history.turn_ends(claim.run)):
+        return None
+    if claim.settled < end:
+        return f"ended {end - claim.settled:.2f} s before its turn did"
+    is_calm = history.is_calm(end, claim.settled, claim.worker)
+    late = history.unlocked_seconds(end, claim.settled) if claim.settlement else 0
+    return is_calm and late > history.margin and f"kept its turn {late:.2f} s too long"
 
 
 def _isolation(history, job, claim):

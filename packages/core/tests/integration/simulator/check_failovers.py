@@ -31,7 +31,8 @@ def _starts_over(history, worker, record):
     if not claims:
         yield "starts over", f"{worker} lost nothing, but logged {record.getMessage()}"
     elif saved := (claim := claims[-1]).lost_settlement or claim.settlement:
-        expected = "dead" if claim.row.max_attempts == 1 else "release"
+        is_single = claim.row.max_attempts == 1 or claim.marked < math.inf
+        expected = "dead" if is_single else "release"
         if saved.action != expected:
             job = history.jobs.get(claim.ref)
             yield "outcome after a loss", f"{job} ended with {saved.action} instead of {expected}"
@@ -54,16 +55,12 @@ def _carries_on(history):
                 yield "carries on", f"{claim.worker} abandoned {history.jobs.get(ref, ref)}"
 
 
-def _identity(claim):
-    return claim.ref, claim.row.worker_id, claim.row.claimed_at
-
-
 def _single_attempts(history):
     """A job with one attempt runs again only after a redrive, or if its claim was lost too."""
     for claim in history.lost_claims:
         if claim.run and claim.row.max_attempts == 1 and claim.settled == math.inf:
             # Limitation: a lost claim passes for one that its worker made in the same second.
-            if sum(_identity(each) == _identity(claim) for each in history.lost_claims) > 1:
+            if sum(each.identity == claim.identity for each in history.lost_claims) > 1:
                 continue
             job = claim.run.job
             later = (run.began for run in job.runs if run.began > claim.run.began)

@@ -34,7 +34,7 @@ def check_finished(history):
             if row["state"] == "cancelled":
                 is_explained = history.may_be_cancelled(job)
             else:
-                is_explained = any(run.ending == "returned" for run in job.runs)
+                is_explained = bool(history.results_of(job))
                 last = history.claims[job.id][-1].row
                 is_explained &= (row["attempts"], row["worker"], row["priority"], row["error"]) == (
                     last.attempts,

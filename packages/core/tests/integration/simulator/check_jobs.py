@@ -7,6 +7,8 @@ import itertools
 import math
 from collections import Counter
 
+from .check_last_cancels import must_be_cancelled
+from .check_starts import explains_death
 from .model import RETRY_DELAY_S, Model, walk
 from .process import KEEP_S
 
@@ -42,7 +44,7 @@ def _ending(history, job):
                 f"{job} was rolled back, but is {job.state} after {len(job.runs)} runs",
             )
         return
-    returned = [run.value for run in job.runs if run.ending == "returned"]
+    returned = history.results_of(job)
     if job.state in {"dead", "live"} or job.is_deleted or history.may_be_cancelled(job):
         return
     if job.root and job.state == "unknown":
@@ -55,7 +57,8 @@ def _ending(history, job):
 
 def _keeps_result(history, job):
     """Return whether a job's result must still be stored. The clock can jump past `keep_result`."""
-    jumped = sum(seconds for when, seconds in history.jumps if when > job.runs[-1].began)
+    began = max((run.began for run in job.runs), default=0)
+    jumped = sum(seconds for when, seconds in history.jumps if when > began)
     return history.options(job).get("keep_result", True) and jumped < KEEP_S
 
 
@@ -73,6 +76,7 @@ def _deaths(history, job):
         if not (
             history.may_reject(job, error)
             or history.died_of_loss(job, error)
+            or explains_death(history, job, error)
             or (is_scripted and any(run.ending == "raised" for run in runs))
             or (is_troubled and any(text in error for text in _LOST_CLAIM))
             or (is_troubled and "DatabaseError" in error and _uses_database(history, job))
@@ -171,8 +175,10 @@ def _alerts(history, job):
     if not (history.scenario.get("on_dead") and job.enqueue):
         return
     is_dead = job.state == "dead"
-    least = is_dead + sum("scripted" in each.answer for each in job.redrives)
-    most = is_dead + len(job.redrives)
+    deaths = [each for each in job.redrives if not must_be_cancelled(history, job, each.began)]
+    certain = (each for each in deaths if not history.may_be_cancelled(job, each.began))
+    least = is_dead + sum("scripted" in each.answer for each in certain)
+    most = is_dead + len(deaths)
     alerted = max((history.claims[ref][0].began for ref in job.alerts), default=0)
     if len(job.alerts) > most or len(job.alerts) < (least):
         yield "on_dead", f"{job} died {most} times, and had {len(job.alerts)} alerts"

@@ -46,7 +46,7 @@ def _stays(job):
 def _sound_runs(history):
     for job in history.jobs.values():
         for run in job.runs:
-            if not run.is_disturbed and run.began < history.ended:
+            if (not run.is_disturbed or history.turn_ends(run)) and run.began < history.ended:
                 yield run, history.options(job)
 
 
@@ -66,7 +66,9 @@ def _concurrency(history):
             f"group {options.get('group')}": "group" in options and _group_limit(history, options),
         }
         # A shared limit also covers a step that is still running after the function has ended.
-        for each, ended in ((limits, run.ended), (shared_limits, run.busy_until)):
+        has_thread = any(node.get("in_thread") for node in history.body(run.job))
+        held = max(run.ended, history.turn_ends(run)) if has_thread else run.busy_until
+        for each, ended in ((limits, run.ended), (shared_limits, held)):
             for name, limit in each.items():
                 if limit:
                     shares[name, limit].append((run, ended))

@@ -5,6 +5,7 @@ import logging
 import re
 from collections import Counter
 
+from .check_last_cancels import must_be_cancelled
 from .check_limits import LIMITS
 from .loop import PROCESS
 from .model import COORDINATED, ancestors, has_unsaved_race, is_opaque, stored_name, walk
@@ -19,6 +20,9 @@ _OF_CLAIMS = {
     "branch.failed": lambda _, claim: claim.run and claim.run.branches and claim.run.parked,
     "branch.left": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
     "branch.paced": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
+    "job.starts_again": lambda history, claim: (
+        claim.row.max_attempts == 1 and "at_most_once" not in history.task_options(claim.task)
+    ),
     "deploy.check_failed": lambda _, claim: claim.has_typo,
 }
 """For each of these events, whether a claim of its job explains it."""
@@ -156,7 +160,8 @@ def _is_cut(history, run, record):
         call.ended < record.at and call.outcome != "ok" for call in run.calls
     )
     may_abandon = history.may_be_cancelled(run.job, record.at) or is_opaque(history.body(run.job))
-    return run.is_disturbed or (has_late_call and may_abandon)
+    has_left_thread = record.event == "job.left_running" and run.ended < record.at < run.busy_until
+    return run.is_disturbed or ((has_late_call or has_left_thread) and may_abandon)
 
 
 def _failures(history, claim):
@@ -210,8 +215,10 @@ def _deaths(history):
     counts = Counter(each.task_id for each in records)
     for job in history.jobs.values():
         deaths = [each for each in history.claims[job.id] if each.action == "dead"]
-        least = sum(each.is_saved and history.is_sound(each) for each in deaths)
-        most = len(job.redrives) + (job.state == "dead")
+        certain = (each for each in deaths if not history.may_be_cancelled(job, each.settled))
+        least = sum(each.is_saved and history.is_sound(each) for each in certain)
+        most = sum(not must_be_cancelled(history, job, each.began) for each in job.redrives)
+        most += job.state == "dead"
         if job.error == "max attempts exceeded" and not deaths:
             # No worker has saved this death, so one has to find it.
             # A jump of the clock can end its claim before any snapshot has shown it.

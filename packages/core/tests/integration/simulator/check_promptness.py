@@ -41,6 +41,8 @@ def check_promptness(history):
     ends = [
         (claim, claim.run.busy_until if claim.run else claim.began) for claim in history.all_claims
     ]
+    # A run that a failover has taken out of the history still has its slot.
+    ends += [(claim, claim.lost_run.busy_until) for claim in history.lost_claims if claim.lost_run]
     for at, rows in history.snapshots:
         moment = rows and _Moment(history, at, rows, ends)
         for ref, row in rows.items():

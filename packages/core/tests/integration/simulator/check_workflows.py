@@ -63,6 +63,9 @@ def _agreement(workflow):
                 may_change or has_failure(later)
             )
             is_reset = job.was_redriven(min(run.began, later_run.began), later.at)
+            # A death already deletes the open failures, so such a run can then save its value.
+            has_died = run.claim.action == "dead" and run.claim.settled < later.at
+            is_reset |= has_died and later_run.began < run.began
             if not (is_reset and (is_open or is_stale)):
                 text = f"{name} of {job} gave {seen.value!r}, and then {later.value!r}"
                 yield f"runs disagree at {node['do']}", text

@@ -7,6 +7,7 @@ from alkstore_core.support.stored_names import SCHEDULED_HEADER
 from alkstore_core.worker import ResultUnavailable
 
 from .check_finished import check_not_kept_early
+from .check_last_cancels import is_dying, must_be_cancelled
 from .check_logs import is_rejected_check, was_rejected_check
 from .check_reports import check_statistics, check_workers
 from .model import LONG_S, TIMERS, ancestors, enclosing, find, is_opaque, signal_of
@@ -35,6 +36,7 @@ async def finish(world, events):
     await _Operator(world, events).help_jobs()
     if history.violations:
         return
+    await _wait_for_cancels(world)
     if "max attempts exceeded" in repr(await world.stored_rows("dead_jobs")):
         await asyncio.sleep(12)  # Give the workers time to find and log that death.
     if world.scenario.get("on_dead"):
@@ -103,6 +105,7 @@ class _Operator:
         for ref, row in (await self._world.stored_jobs("dead_jobs")).items():
             job = history.jobs.get(ref)
             is_due = job and job.enqueue and not job.was_redriven(history.calm_from, history.now())
+            is_due = is_due and not must_be_cancelled(history, job, history.now())
             if is_due and int(job.key[-1]) % 4 != 3:
                 await self._events.redrive_job(job, row)
                 found = True
@@ -167,6 +170,18 @@ def _is_timed(body, run, name, options):
         styles -= {"poll", "against_io"}
     is_over = any(outer in run.seen for _, outer, _ in ancestors(body, name) if "wait" not in outer)
     return not is_over and not styles.isdisjoint({*TIMERS} - {"poll_to_end"})
+
+
+async def _wait_for_cancels(world):
+    """Let the workers delete the dead jobs that count as cancelled."""
+    history = world.history
+    for ref in await world.stored_jobs("dead_jobs"):
+        job, began = history.jobs.get(ref), history.now()
+        while job and await is_dying(world, job):
+            if history.now() > began + PATIENCE_S:
+                history.violate("cancel wins", f"{job} counts as cancelled, but stays dead")
+                break
+            await asyncio.sleep(1)
 
 
 async def _wait_for_alerts(world):

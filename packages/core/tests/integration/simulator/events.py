@@ -12,6 +12,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.worker import ResultUnavailable, TaskCancelled, TaskFailed
 
 from . import sql_view
+from .check_last_cancels import watch
 from .facts import Job, Request
 from .faults import Faults
 from .searches import Searches
@@ -49,6 +50,9 @@ class Events(Faults, Searches, Serverless):
         await self._world.client.engine.database.admit()
         if event.get("prefetched"):
             event = await self._aim_at_prefetched(event)
+        if event.get("aims"):
+            event = await self._aim_at_running(event)
+            await self._world.client.engine.database.admit()  # A loss may take that run back.
         work = getattr(self, event["do"])(event)
         if event.get("hold") and event.get("tx"):
             self._world.in_background(work)
@@ -69,6 +73,16 @@ class Events(Faults, Searches, Serverless):
                         aims = {"pause": {"target": job.task}}
                         return event | aims.get(event["do"], {"worker": number, "job": job.key})
             await asyncio.sleep(0.007)
+        return event
+
+    async def _aim_at_running(self, event):
+        """Wait until the event's job is running, and direct the event at its worker."""
+        for _ in range(40):
+            job = self._job(event)
+            run = job and job.runs and job.runs[-1]
+            if run and run.ended == math.inf and run.worker.is_serving:
+                return event | {"worker": self._world.workers.index(run.worker)}
+            await asyncio.sleep(0.13)
         return event
 
     async def request(self, text, work, **fields):
@@ -109,6 +123,8 @@ class Events(Faults, Searches, Serverless):
     def _job(self, event):
         key, jobs = event.get("job"), self._history.jobs.values()
         children = [job for job in jobs if job.key.startswith(f"{key}/")]
+        if isinstance(event.get("child"), str):
+            return next((job for job in children if job.task == event["child"]), None)
         if "child" in event and children:
             return children[event["child"] % len(children)]
         return next((job for job in jobs if job.key == key and job.enqueue), None)
@@ -252,6 +268,8 @@ class Events(Faults, Searches, Serverless):
         text = f"cancel {job} {event.get('tx', '')}"
         done = await self.request(text, lambda: self._write(event, work))
         job.cancels.append(done._replace(answer=None) if event.get("tx") == "rollback" else done)
+        if event.get("watches") and done.answer:
+            await watch(self._world, job)
 
     async def redrive(self, event):
         for ref, row in (await self._world.stored_jobs("dead_jobs")).items():

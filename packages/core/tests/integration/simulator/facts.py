@@ -48,6 +48,8 @@ class Claim:
     """Whether a prefetch made it. That may include jobs for the slots that are free."""
     run: "Run | None" = None
     started: float = math.inf
+    marked: float = math.inf
+    """When it stored the marker of `at_most_once`."""
     settled: float = math.inf
     settlement: Any = None
     has_typo: bool = False
@@ -73,6 +75,11 @@ class Claim:
     def queue(self):
         """The named queue, or the task if the job is in the task's own queue."""
         return self.row.queue.rpartition("@")[2]
+
+    @property
+    def identity(self):
+        """What tells it from the job's other claims after a failover."""
+        return self.ref, self.row.worker_id, self.row.claimed_at
 
     @property
     def action(self):
@@ -207,6 +214,10 @@ class Job:
     redrives: list[Request] = field(default_factory=list)
     """The answer of each is the dead job's error."""
     cancels: list[Request] = field(default_factory=list)
+    seen_alive: list[float] = field(default_factory=list)
+    """When it was still in its queue after a cancel."""
+    failed_reads: list[Request] = field(default_factory=list)
+    """The reads after a cancel that have shown a failure."""
     signals: list[Request] = field(default_factory=list)
     hurried: list[float] = field(default_factory=list)
     alerts: set[str] = field(default_factory=set)

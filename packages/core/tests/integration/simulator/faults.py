@@ -121,7 +121,7 @@ class Faults:
                 is_certain = when == "before" and kind != "lost"
                 raise database_error("the commit failed", not_written=is_certain)
 
-        for worker in self._workers(event):
+        for worker in self._world.workers if event.get("everywhere") else self._workers(event):
             trap = [event.get("writes", 0), tag, when, lambda w=worker: spring(w)]
             worker.engine.traps.append(trap)
 

@@ -6,7 +6,7 @@ import re
 from collections import defaultdict
 
 from alkstore_core._job_records import layout
-from alkstore_core.support.stored_names import REF_HEADER
+from alkstore_core.support.stored_names import BEGUN_PREFIX, REF_HEADER
 
 from .facts import Claim, Request, Trouble
 from .model import find, has_unsaved_race, is_opaque, locate, walk
@@ -129,6 +129,8 @@ class History:
             if write.key.startswith("limit/"):
                 entry = self.now(), worker, json.loads(write.value)
                 self.limits[write.key.removeprefix("limit/")].append(entry)
+            elif write.key.startswith(BEGUN_PREFIX):
+                worker.claims[write.owner].marked = self.now()
         for write in args[0] if method == "put_records" else ():
             if write.key.startswith("options/"):
                 self.published.setdefault(write.key.removeprefix("options/"), self.now())
@@ -252,7 +254,27 @@ class History:
     def died_of_loss(self, job, error):
         """Return whether an error blames lost commits. `check_failovers` checks the cause."""
         is_single = any(each.row.max_attempts == 1 for each in self.claims[job.id])
+        is_single |= "at_most_once" in self.options(job)
         return bool(self.losses) and is_single and "has lost commits" in error
+
+    def results_of(self, job):
+        """Return the values of the runs that may have ended a job with success."""
+        # Limitation: a lost claim passes for one that its worker made in the same second.
+        kept = [each for each in self.claims[job.id] if each.is_lost]
+        lost = (c for c in self.lost_claims if c.ref == job.id and c not in kept and c.lost_run)
+        twins = [c.lost_run for c in lost if c.identity in {each.identity for each in kept}]
+        return [run.value for run in (*job.runs, *twins) if run.ending == "returned"]
+
+    def turn_ends(self, run):
+        """Return until when an async job must keep its turn for a thread that it has left, or 0."""
+        options, nodes = self.options(run.job), self.body(run.job)
+        has_turn = options.keys() & {"lock", "group", "global_concurrency"}
+        if run.is_plain or not (has_turn and any(node.get("in_thread") for node in nodes)):
+            return 0
+        limit = run.ended + options.get("visibility_timeout", VISIBILITY_S)
+        end = min(run.busy_until, limit, run.worker.ended)
+        is_calm = not run.claim.is_lost and self.is_calm(run.claim.began, end, run.worker)
+        return end if run.ended < end and is_calm else 0
 
     def is_sound(self, claim):
         """Return whether no fault happened to a worker while it had a claim."""

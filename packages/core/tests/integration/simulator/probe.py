@@ -303,7 +303,10 @@ class Probe:
     async def work(self, name):
         """Do the work of an ordinary task."""
         await self._current.progress(0.5) if find(self._body, name).get("progress") else None
-        await self.function(name, plain=False)()
+        if find(self._body, name).get("in_thread"):
+            await asyncio.to_thread(self.function(name, plain=True))
+        else:
+            await self.function(name, plain=False)()
 
     def work_sync(self, name):
         """Call `work` from a plain function."""

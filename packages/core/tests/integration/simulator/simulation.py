@@ -15,6 +15,7 @@ from .check_failovers import check_failovers
 from .check_finished import check_finished, check_not_kept_early
 from .check_forks import check_forks
 from .check_jobs import check_jobs
+from .check_last_cancels import check_last_cancels
 from .check_limits import check_limits
 from .check_logs import Recorder, check_logs
 from .check_outages import check_outages
@@ -28,6 +29,7 @@ from .check_reports import (
     check_workers,
 )
 from .check_schedules import check_schedules
+from .check_starts import check_starts
 from .check_stored_names import check_record_keys
 from .check_workflows import check_workflows
 from .consumers.generating import CONSUMERS
@@ -99,6 +101,8 @@ async def _run(world, cleans_up):
         check_finished,
         check_admission,
         check_outages,
+        check_starts,
+        check_last_cancels,
     ]
     for check in (*checks, check_prefetch, check_claims, check_promptness, check_logs):
         history.violations += check(history)

@@ -1,5 +1,6 @@
 """Replay what a consumer and its operator did, and compare it with the stream's events."""
 
+import math
 from typing import NamedTuple
 
 
@@ -31,6 +32,22 @@ def check_saving_consumer(name, facts):
             yield "own save", f"{name} went on to {call.offset} without finishing {last.offset}"
 
 
+def check_final_saves(name, facts, has_kept_lock):
+    """Check that an event whose handler has committed `save_offset_tx` is not retried.
+
+    Another process may repeat it only if `has_kept_lock(effect)` is false.
+    """
+    moves = [each.at for each in facts if each.kind == "move"]
+    for effect in (each for each in facts if each.kind == "effect"):
+        until = min((at for at in moves if at > effect.at), default=math.inf)
+        for each in facts:
+            if each.offset == effect.offset and effect.at < each.at < until:
+                is_bound = each.lease == effect.lease or has_kept_lock(effect)
+                if each.kind == "dead" or (each.kind == "call" and is_bound):
+                    text = f"{each.kind} {each.offset} at {each.at - 1000:.3f}"
+                    yield "final save", f"{name}: {text}, although its offset was committed"
+
+
 def _frees(fact, last, call):
     if fact.at > call.at:
         return False
@@ -38,7 +55,7 @@ def _frees(fact, last, call):
         return fact.offset >= last.offset
     if fact.kind == "call":  # A process that has lost the lock can still save its offset.
         return fact.lease != last.lease and fact.offset >= last.offset
-    return fact.kind in {"handled", "dead", "skip"} and fact.offset == last.offset
+    return fact.kind in {"handled", "effect", "dead", "skip"} and fact.offset == last.offset
 
 
 def _replay(name, facts, offsets, losses):  # noqa: C901 - a branch for each kind of fact.

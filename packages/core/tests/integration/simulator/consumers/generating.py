@@ -7,6 +7,9 @@ from simulator.engine import OUTAGES
 CONSUMERS = "consumers"
 """The only entry in a scenario's `tasks`. It has each consumer's options by name."""
 
+COMMITTING = ("committing", "committing_plain")
+"""The styles of handlers that commit an effect with `save_offset_tx`, and may then fail."""
+
 _FATES = ["ok"] * 8 + ["slow", "flaky", "flaky", "always", "fail", "hang"]
 
 
@@ -53,8 +56,6 @@ def generate_consumers(seed, *_features):
         | some(max_attempts=[1, 2, 3], timeout=[1, 4], dead_letter=["dead"])
         for number in range(rng.randint(1, 3))
     }
-    if seed % 7 == 5:  # This draws no number, so that other seeds keep their scenarios.
-        consumers["c0"]["style"] = "saving"
     scenario = {
         "seed": seed,
         "tasks": {CONSUMERS: consumers},
@@ -63,11 +64,37 @@ def generate_consumers(seed, *_features):
         "latency": rng.choice([0.002, 0.02]),
         "events": [each for _ in range(7) for each in episode(rng.choice(list(consumers)))],
     }
+    return _with_special_cases(rng, scenario)
+
+
+def _with_special_cases(rng, scenario):
+    """Change some seeds. This comes last, so that the rest of their scenarios stays the same."""
+    seed, lease, consumers = scenario["seed"], scenario["lease"], scenario["tasks"][CONSUMERS]
+    if seed % 8 >= 6:
+        consumers["c0"]["style"] = COMMITTING[seed % 2]
+    if seed % 7 == 5:
+        consumers["c0"]["style"] = "saving"
+    if consumers["c0"]["style"] in COMMITTING:
+        at = rng.choice([0, rng.randrange(len(scenario["events"]))])
+        scenario["events"][at:at] = _fault_at_commit(rng, lease)
     if seed % 11 == 2:
         consumers["c0"]["style"] = "tx"
         scenario["workers"] = [{}]  # A second worker would take the lock before the move does.
         scenario["events"][:0] = _late_commit(lease)
     return scenario
+
+
+def _fault_at_commit(rng, lease):
+    """Make a handler's commit of its offset end in an error, an outage or a freeze."""
+    trap = {"do": "trap", "tag": "offset", "leader": "c0", "kind": rng.choice(list(OUTAGES))}
+    trap |= {"when": rng.choice(["before", "after", "after"]), "after": 1}
+    trap |= {"effect": rng.choice(["error", "outage", "outage", "freeze"])}
+    return [
+        {"do": "publish", "fates": ["ok"]},
+        trap | {"seconds": rng.choice([2, 4, lease + 3])},
+        {"do": "publish", "fates": [rng.choice(["ok", "flaky", "fail", "hang"]), "ok"]},
+        {"do": "wait", "after": 5},
+    ]
 
 
 def _late_commit(lease):

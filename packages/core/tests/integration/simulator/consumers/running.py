@@ -12,13 +12,14 @@ from alkstore_core.worker import App
 from simulator.events import Events
 from simulator.process import Process
 
-from .checks import Fact, check_consumer, check_saving_consumer
-from .generating import CONSUMERS
+from .checks import Fact, check_consumer, check_final_saves, check_saving_consumer
+from .generating import COMMITTING, CONSUMERS
 
 STREAM = "orders"
 HANG_S = 40
 RECOVERY_S = 200
 """How long the consumers may go without progress once the faults have ended."""
+_OWN_SAVES = ("saving", *COMMITTING)
 
 
 async def run_consumers(world, _cleans_up):
@@ -37,13 +38,23 @@ async def run_consumers(world, _cleans_up):
     for row in await world.stored_rows("jobs"):
         job, kind = json.loads(row["payload"]), "dead" if row["queue"] == "dead" else "effect"
         at = job.get("at") or events.inserted[row["id"]]
-        events.facts[job["consumer"]].append(Fact(at, kind, job["offset"]))
+        events.facts[job["consumer"]].append(Fact(at, kind, job["offset"], job.get("lease", 0)))
     for name, options in events.consumers.items():
         losses = history.losses if "dead_letter" in options else ()
-        if options["style"] == "saving":
+        if options["style"] in COMMITTING:
+            losses = (
+                history.losses
+            )  # A loss takes back effects, and only a `TxHandle` repeats them.
+            history.violations += check_final_saves(name, events.facts[name], events.has_kept_lock)
+        if options["style"] in _OWN_SAVES:
             history.violations += () if losses else check_saving_consumer(name, events.facts[name])
             continue
         history.violations += check_consumer(name, events.facts[name], events.published, losses)
+
+
+def _raise(error):
+    if error:
+        raise error
 
 
 class _ResidentApp(App):
@@ -79,6 +90,13 @@ class _Events(Events):
     def _note(self, name, kind, offset=0, at=None, lease=0):
         self.facts[name].append(Fact(at or self._history.now(), kind, offset, lease))
 
+    def has_kept_lock(self, effect):
+        """Return whether no fault can have cost a process its lock before it committed."""
+        worker, began = self._world.processes[effect.lease], effect.at
+        return self._history.is_calm(
+            began - self._world.scenario.get("lease", 30), began + 1, worker
+        )
+
     # -- the application ------------------------------------------------------------------
 
     def new_app(self, process):
@@ -97,6 +115,7 @@ class _Events(Events):
 
     def _handler(self, process, name):
         style = self.consumers[name]["style"]
+        commits = style in COMMITTING
 
         def begin(event, fate):
             self._history.note(f"{process}: {name} is called for {event.offset} ({fate})")
@@ -104,9 +123,8 @@ class _Events(Events):
                 return -1, 0.3, None  # Another event will get its offset.
             # A process that takes its lost lock again can get the same token, but has a new task.
             task = asyncio.current_task() if style == "saving" else None
-            self._note(
-                name, "call", event.offset, lease=self._leases.setdefault(task, len(self._leases))
-            )
+            lease = self._leases.setdefault(task, len(self._leases))
+            self._note(name, "call", event.offset, lease=process.number if commits else lease)
             self._leaders[name] = process
             self._calls[name, event.offset] += 1
             count = self._calls[name, event.offset]
@@ -139,7 +157,38 @@ class _Events(Events):
                 raise error
             self._note(name, "handled", event.offset, at)
 
-        return {"tx": in_tx, "async": without_tx, "saving": without_tx, "plain": plain}[style]
+        handlers = {"tx": in_tx, "async": without_tx, "saving": without_tx, "plain": plain}
+        return self._committing_handler(process, name, begin) if commits else handlers[style]
+
+    def _committing_handler(self, process, name, begin):
+        def prepare(event, fate):
+            """Return the effect, the seconds to go on after it, and the errors before and after."""
+            at, seconds, error = begin(event, fate)
+            effect = {"consumer": name, "offset": event.offset, "at": at, "lease": process.number}
+            rolls_back = event.offset % 3 == 0
+            return effect, seconds, error if rolls_back else None, error
+
+        async def committing(fate: str, event: StreamEvent) -> None:
+            effect, seconds, before, after = prepare(event, fate)
+            if fate != "lost":
+                async with process.store.transaction() as tx:
+                    await tx.enqueue_tx("effects", effect)
+                    await tx.save_offset_tx(STREAM, name, event.offset)
+                    _raise(before)
+            await asyncio.sleep(seconds)
+            _raise(after)
+
+        def committing_plain(fate: str, event: StreamEvent) -> None:
+            effect, seconds, before, after = prepare(event, fate)
+            if fate != "lost":
+                with process.app.store.transaction() as tx:
+                    tx.enqueue_tx("effects", effect)
+                    tx.save_offset_tx(STREAM, name, event.offset)
+                    _raise(before)
+            time.sleep(seconds)
+            _raise(after)
+
+        return committing if self.consumers[name]["style"] == "committing" else committing_plain
 
     async def publish(self, event):
         stream, fates = self._world.client.store.stream, event.get("fates") or ["ok"]
@@ -183,7 +232,8 @@ class _Events(Events):
                 return await getattr(self._fleet, method)(STREAM, name, *args)
             except InvalidArgument as error:
                 # Only a handler that saves its own offset can keep advancing without the lock.
-                if "is now at offset" in str(error) and self.consumers[name]["style"] != "saving":
+                saves = self.consumers[name]["style"] in _OWN_SAVES
+                if "is now at offset" in str(error) and not saves:
                     self._history.violate("late commit", str(error))
                 raise
 

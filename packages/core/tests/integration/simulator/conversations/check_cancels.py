@@ -21,7 +21,8 @@ def check_cancels(history, clean_ups, cancels):
     for cancel in (each for each in cancels if each.value is not None):
         yield from _outliving(history, cancel)
     for talk in (each for each in history.jobs.values() if each.state == "cancelled"):
-        if not any(e.name in {"", talk.key} and e.ended > talk.revived for e in cancels):
+        revived = max(talk.revivals, default=0)
+        if not any(e.name in {"", talk.key} and e.ended > revived for e in cancels):
             yield "stale cancel", f"{talk} is cancelled, without a request since its last redrive"
 
 
@@ -29,7 +30,7 @@ def _runs(history, clean_up):
     """Return the runs that a clean-up waits for: of its job, predecessors and descendants."""
     runs = [run for talk in chain_of(history, clean_up.key) for run in talk.runs]
     # A parent's cancel leaves a dead child as it is, so that can be redriven at any time.
-    return [run for run in runs if clean_up.lane or not 0 < run.job.revived < run.began]
+    return [run for run in runs if clean_up.lane or all(run.began < at for at in run.job.revivals)]
 
 
 def _overtaking(history, clean_up):

@@ -7,6 +7,7 @@ import itertools
 import random
 
 from simulator.engine import OUTAGES
+from simulator.episodes import stream_of
 from simulator.model import walk
 
 from .changes import add_change
@@ -17,8 +18,10 @@ _HOWS = ["ref", "ref", "chain", "chain", "parent", "parent", "parent", "queue", 
 _FAULTS = ["kill", "crash", "stop", "freeze", "outage", "deploy", "jump", "copy", *["trap"] * 6]
 
 
-def generate_conversations(seed, without=(), _always=()):
+def generate_conversations(seed, without=(), always=()):
     """Return the scenario of a seed."""
+    if rng := stream_of("last_cancels", seed, without, always):
+        return {"seed": seed, **_Generator(rng, without).scenario(has_one_attempt=True)}
     scenario = {"seed": seed, **_Generator(random.Random(seed), without).scenario()}
     if "deploy" not in without:
         add_change(seed, scenario["tasks"][TALK], scenario["events"])
@@ -35,10 +38,10 @@ class _Generator:
         self._keys = [f"j{n}" for n in range(rng.randint(1, 3))]
         self._mistypes = rng.random() < 0.3
 
-    def scenario(self):
+    def scenario(self, *, has_one_attempt=False):
         rng = self._rng
         draw = rng.choice([self._talking, self._talking, self._overrunning, self._quick])
-        talk, events = draw()
+        talk, events = self._last_attempt() if has_one_attempt else draw()
         options = {"max_attempts": 50, "max_backoff": 1, "visibility_timeout": VISIBILITY_S}
         talk |= {"plain": self._is_plain, "options": options | talk.get("options", {})}
         talk |= self._some(passes_clean_up=0.5 * ("is_task" not in talk))
@@ -97,6 +100,18 @@ class _Generator:
         faults = range(rng.randrange(4) * bool(self._faults))
         later = [self._fault() | {"after": rng.choice([1, 2, 4])} for _ in faults]
         return talk | {"body": body}, [*events, *self._begin(0.4), *later]
+
+    def _last_attempt(self):
+        """Give the overrunning workflow one attempt, and lose its worker around most cancels."""
+        rng, (talk, events) = self._rng, self._overrunning()
+        talk["options"] = talk.get("options", {}) | {"max_attempts": 1}
+        for node, _ in walk(talk["body"]):
+            node.pop("retries", None)  # A step has no more attempts than its task.
+            node.pop("is_timed", None)
+        for event in (each for each in events if each["do"] == "cancel"):
+            event |= {"how": rng.choice(["ref", "chain", "parent"]), "watches": True}
+            event |= {"lag": rng.choice([0, 0, 1.5]), "loses": rng.choice([None, "kill", "freeze"])}
+        return talk, events
 
     def _quick(self):
         """Return a long chain of jobs that hardly wait, and events that come while it runs."""

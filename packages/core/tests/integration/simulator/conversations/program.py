@@ -79,8 +79,8 @@ class Talk(Job):
     """By the lane and position of each `on_cancel` that it has reached, the clean-ups to expect."""
     clean_ups: list[CleanUp] = field(default_factory=list)
     """Those that its cancel has started."""
-    revived: float = 0
-    """When its last redrive began."""
+    revivals: list[float] = field(default_factory=list)
+    """When each redrive that found it dead began."""
     overrun: set[int] = field(default_factory=set)
     retried: set[int] = field(default_factory=set)
     replied: set[int] = field(default_factory=set)
@@ -92,6 +92,10 @@ class Talk(Job):
     def is_shortened(self):
         """Whether a run with the shorter loop may have gone back to the first round's values."""
         return any(change_of(r.worker) in SHORTER and not r.claim.is_held for r in self.runs)
+
+    def was_redriven(self, after, _before):
+        """Return whether a redrive has ended after a time. `redrives` lists only such times."""
+        return any(at > after for at in self.redrives)
 
     def may_go_back(self, name):
         """Return whether a redrive or a deploy excuses an older value."""

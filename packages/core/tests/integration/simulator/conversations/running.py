@@ -10,8 +10,9 @@ from collections import defaultdict
 
 from alkstore_core._state.flows.unread import discard_message
 from alkstore_core._store.records import Records
-from alkstore_core.support.stored_names import REF_HEADER
+from alkstore_core.support.stored_names import CANCEL_PREFIX, REF_HEADER
 from alkstore_core.worker import ResultUnavailable
+from simulator.check_last_cancels import check_last_cancels, must_be_cancelled, watch
 from simulator.check_stored_names import check_record_keys
 from simulator.ending import check_leftovers, read_outcomes
 from simulator.loop import outside
@@ -58,6 +59,7 @@ async def run_conversations(world, cleans_up):
     records, clean_ups = await world.stored_rows("records"), world.clean_ups
     history.violations += check_conversations(history, events.sent, clean_ups.values(), records)
     history.violations += check_cancels(history, clean_ups, events.cancels)
+    history.violations += check_last_cancels(history)
     history.violations += check_warnings(history, records)
     await check_record_keys(world)
     if cleans_up and not history.violations:
@@ -259,6 +261,8 @@ class _Events(RepeatingEvents):
             self.cancels.append(done._replace(name=event["job"], ended=math.inf))
             if talk:
                 talk.cancels.append(done)
+                if event.get("watches") and await self._records.get(CANCEL_PREFIX + talk.id):
+                    await watch(self._world, talk)
         elif talk:
             await self._cancel_job(event)
         for _ in range(100 if is_failing else 0):
@@ -274,6 +278,8 @@ class _Events(RepeatingEvents):
             talk.cancels.append(done)
             if not done.answer and (live := await self._live_since(key, done.began)):
                 history.violate("chain cancel", f"cancel returned false, but {live} is live")
+            if event.get("watches") and done.answer:
+                await watch(self._world, talk)
         elif how == "queue" and (row := rows.get(talk)):
             work = functools.partial(self._world.client.store.queue(TALK).cancel, row["id"])
             talk.is_deleted = True
@@ -287,7 +293,11 @@ class _Events(RepeatingEvents):
     async def redrive(self, _event):
         queue = self._world.client.store.queue(TALK)
         for talk, row in (await self._talks("dead_jobs")).items():
-            if not any(text in row["last_error"] for text in ("scripted", "arrived in time")):
+            if must_be_cancelled(self._history, talk, self._history.now()):
+                if (await self._world.client.app.ref(talk.id).status()).state == "failed":
+                    self._history.violate("cancel wins", f"{talk} is dead of {row['last_error']}")
+                continue
+            if not self._may_die(talk, row):
                 self._history.violate("death", f"{talk} is dead of {row['last_error']}")
             await self.repeat_requests(talk.key)
             talk.redrives.append(math.inf)
@@ -295,8 +305,14 @@ class _Events(RepeatingEvents):
                 f"redrive {talk}", functools.partial(queue.redrive, row["id"])
             )
             talk.redrives[-1] = done.ended
-            talk.revived = done.began if done.answer else talk.revived
+            talk.revivals += [done.began] * bool(done.answer)
             await self.repeat_requests(talk.key)
+
+    def _may_die(self, talk, row):
+        history, texts = self._history, ["scripted", "arrived in time"]
+        if row["max_attempts"] == 1 and (history.troubles or "timeout" in history.options(talk)):
+            texts += ["max attempts exceeded", "timed out", "has lost commits"]
+        return any(text in row["last_error"] for text in texts)
 
     async def discard(self, _event):
         for talk in await self._talks():

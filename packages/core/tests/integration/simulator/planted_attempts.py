@@ -1,0 +1,75 @@
+"""Plant bugs in how starts and last attempts end, and print the seed that catches each."""
+
+# ruff: noqa: T201 - this is a command.
+import functools
+import sys
+
+from alkstore_core._state.deaths import cancelled_before_death
+from alkstore_core._state.status import iter_outcomes, read_status
+from alkstore_core.copying._markers import copy_starts
+from alkstore_core.support.own_saves import note_save
+from alkstore_core.worker._loop.jobs.attempts import Attempts
+from alkstore_core.worker._loop.jobs.commits import drop_reports_of_cancelled
+from alkstore_core.worker._loop.jobs.deaths import _cancel, report_deaths
+from alkstore_core.worker._loop.streams.attempts import Attempts as EventAttempts
+from alkstore_core.worker._tasks.execution.at_most_once import mark_start, reject_wait
+from alkstore_core.worker._tasks.execution.executor import TaskExecutor
+from alkstore_core.worker._tasks.workflows.engine.children import _collect
+
+from .__main__ import parse, scenario_of
+from .conversations.planted import _changed
+from .databases import Memory
+from .simulation import simulate
+
+_ONCE, _LAST = "--always at_most_once", "--always last_cancels"
+_TALK, _CALLS = f"--conversations {_LAST}", "--always executor_calls"
+_SAVES, _IS_SAVED, _WAIT = "--consumers", EventAttempts._is_saved, Attempts._wait_for_calls
+BUGS = [
+    # A job ignores its marker, is retried or waits after its start, or keeps an unused marker.
+    ("at most once", _ONCE, 1, mark_start, "if not is_first", "if False"),
+    ("dead after a start", _ONCE, 0, mark_start, "max_attempts=job.attempts", ""),
+    ("claim outcome", _ONCE, 13, reject_wait, "issubclass(type(error), Snooze)", "False"),
+    ("dead without a start", _ONCE, 0, TaskExecutor.with_writes, "not context.has_started", "0"),
+    ("at most once", f"{_ONCE} copy", 2, copy_starts, "list(moved)", "[]"),
+    # A death wins over a cancel: after a lost claim, or when its worker saves it.
+    ("cancel wins", _LAST, 0, report_deaths, "ref_of(job) in cancelled", "False"),
+    ("cancel wins", _LAST, 9, drop_reports_of_cancelled, "run.ref in cancelled", "False"),
+    ("cancel wins", _TALK, 1, cancelled_before_death, "if ref_of(job)", "if False"),
+    # That job loses its clean-ups, or a reader sees it fail first.
+    ("clean-up", _TALK, 1, _cancel, "await announce_deleted(session, (job,))", "pass"),
+    ("cancelled status", _LAST, 0, read_status, 'live_state = "cancelled"', "pass"),
+    ("cancelled result", _LAST, 0, iter_outcomes, "if ref in cancelled", "if False"),
+    ("cancelled child", _LAST, 0, _collect, "records, jobs.values()", "records, ()"),
+    # A job gives up its turn while its thread runs, or keeps it without a limit.
+    ("exclusion", _CALLS, 1, _WAIT, "run.cause is Cause.TIMEOUT", "False"),
+    ("exclusion", _CALLS, 5, _WAIT, "or is_cancelled", ""),
+    ("claim turn", _CALLS, 11, _WAIT, "self._mark() < end", "True"),
+    # A committed offset is not final: ever, or in an outage. Or one that was rolled back is.
+    ("final save", _SAVES, 6, note_save, "if in_tx", "if False"),
+    ("final save", _SAVES, 22, _IS_SAVED, "if not context.may_continue", "if True"),
+    ("own save", _SAVES, 7, _IS_SAVED, "saved >= offset", "True"),
+]
+"""The promise that each breaks, the options, the first seed to try, a function and its change."""
+
+
+def _broken(seed, flags):
+    scenario = scenario_of(seed, parse([*flags.split(), "--seed", str(seed)]))
+    return dict(simulate(scenario, Memory(None), cleans_up=False)[0])
+
+
+def main():
+    """Return an error if the simulator misses a bug."""
+    without_bug = functools.cache(_broken)
+    for promise, flags, first, function, old, new in BUGS:
+        with _changed(function, old, new):
+            seed = next(
+                (n for n in range(first, first + 100) if promise in _broken(n, flags)), None
+            )
+        if seed is None or without_bug(seed, flags):
+            return f"{promise}: no seed fails because of the bug in {function.__qualname__}"
+        print(f"{promise}: seed {seed} catches the bug in {function.__qualname__}")
+    return None
+
+
+if __name__ == "__main__":
+    sys.exit(main())
