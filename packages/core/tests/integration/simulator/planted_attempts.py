@@ -30,7 +30,7 @@ BUGS = [
     ("dead after a start", _ONCE, 0, mark_start, "max_attempts=job.attempts", ""),
     ("claim outcome", _ONCE, 13, reject_wait, "issubclass(type(error), Snooze)", "False"),
     ("dead without a start", _ONCE, 0, TaskExecutor.with_writes, "not context.has_started", "0"),
-    ("at most once", f"{_ONCE} copy", 2, copy_starts, "list(moved)", "[]"),
+    ("at most once", f"{_ONCE} copy", 8, copy_starts, "list(moved)", "[]"),
     # A death wins over a cancel: after a lost claim, or when its worker saves it.
     ("cancel wins", _LAST, 0, report_deaths, "ref_of(job) in cancelled", "False"),
     ("cancel wins", _LAST, 9, drop_reports_of_cancelled, "run.ref in cancelled", "False"),
