@@ -5,6 +5,7 @@ After `save_offset` it is retried, until other code frees it. A committed `save_
 
 import asyncio
 
+import asyncpg
 import pytest
 from consumer_desk import wait_out
 from waiting import until
@@ -310,3 +311,27 @@ async def test_a_timeout_after_the_commit_is_final(desk, clock, caplog, kind):
         await until(lambda: 2 in desk.handled)
     assert desk.tried == [1, 2]
     assert [type(error) for error in errors_after_commit(caplog)] == [TimeoutError]
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+async def test_a_transaction_that_the_handler_leaves_open_does_not_stall_it(
+    desk, first, url, clock, monkeypatch
+):
+    """Its retry uses the same connection, and so is the only thing that can end the transaction."""
+    monkeypatch.setattr(f"{Offsets.__module__}.COMMIT_WAIT_S", 0.1)
+
+    async def handle(number: int, event: StreamEvent):
+        await connection.execute("BEGIN" if not desk.tried else "ROLLBACK; BEGIN")
+        await desk.store.join(connection).save_offset_tx(*NAMES, event.offset)
+        await desk.handle(number)
+        await connection.execute("COMMIT")
+
+    connection = await asyncpg.connect(url)
+    try:
+        async with desk.running(handle):
+            assert (await desk.reaches(state="failing")).failure.offset == first
+            desk.errors.clear()
+            await wait_out(clock, LONG_S)
+            await desk.has_handled(1, 2)
+    finally:
+        await connection.close()

@@ -10,7 +10,7 @@ from flow_rig import on_memory
 from task_rig import reaches, running
 from waiting import until
 
-from alkstore_core import App
+from alkstore_core import App, Snooze
 from alkstore_core.worker._loop.jobs.attempts import CALL_POLL_S, Attempts
 
 CLAIM_S = 60
@@ -56,9 +56,9 @@ def scene(store, clock, caplog, monkeypatch):
     """A `Scene` that notices when the worker begins to wait for a thread."""
     found, wait = Scene(store, clock, caplog), Attempts._wait_for_calls
 
-    async def noting(self, run):
+    async def noting(self, run, **options):
         found.is_waiting = True
-        await wait(self, run)
+        await wait(self, run, **options)
 
     monkeypatch.setattr(Attempts, "_wait_for_calls", noting)
     yield found
@@ -201,4 +201,28 @@ async def test_a_job_whose_outcome_is_saved_does_not_wait(scene, clock):
         await until(lambda: scene.events)
         await clock.advance(5)
         await until(lambda: scene.is_waiting)
+    assert not scene.warnings()
+
+
+@on_memory
+@pytest.mark.parametrize("error", [TimeoutError(), Snooze(600)], ids=["fails", "snoozes"])
+async def test_a_job_that_gives_up_on_its_thread(scene, error):
+    """It waits if it fails, as after its own `asyncio.timeout`, but not if it asks to run later."""
+
+    async def give_up(function, name):
+        call = asyncio.ensure_future(asyncio.to_thread(function, name))
+        if name == "old":
+            await until(lambda: scene.events)
+            call.cancel()
+            raise error
+        await call
+
+    old, new = await scene.enqueue("lock", give_up)
+    async with running(scene.app):
+        if isinstance(error, TimeoutError):
+            await until(lambda: scene.is_waiting)
+            await asyncio.sleep(3 * CALL_POLL_S)
+            assert ((await old.status()).state, scene.events) == ("running", ["old begins"])
+            scene.release.set()
+        await reaches(new, state="succeeded")
     assert not scene.warnings()

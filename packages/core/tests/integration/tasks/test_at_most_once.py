@@ -192,7 +192,9 @@ async def test_a_middleware_cannot_call_the_function_again(app, starts):
     assert ((await ref.status()).state, starts) == ("failed", [1])
 
 
-async def test_a_marker_whose_answer_is_lost_does_not_kill_the_job(app, starts, after_marker):
+async def test_a_marker_whose_answer_is_lost_does_not_kill_the_job(
+    app, caplog, starts, after_marker
+):
     """The worker knows that it has not called the function, so it takes the marker back."""
 
     async def lose_answer():
@@ -206,6 +208,7 @@ async def test_a_marker_whose_answer_is_lost_does_not_kill_the_job(app, starts, 
     ref = await pay.enqueue()
     await drain(app, advance=True)
     assert ((await ref.status()).state, starts) == ("succeeded", [1])
+    assert "the connection was lost" in logged(caplog, "job.start_refused")[0].getMessage()
 
 
 @on_memory
@@ -395,11 +398,29 @@ async def test_a_rate_limit_counts_from_the_call(app, clock, starts, after_marke
     async def has_started_twice():
         if starts:
             await clock.advance(1)
+            await asyncio.sleep(0.03)  # Let the worker act at each time.
         return len(starts) == 2
 
-    after_marker(lambda: clock.advance(4))
+    async def take_long():
+        await asyncio.sleep(0.2)  # A start that was counted too early would be saved meanwhile.
+        await clock.advance(4)
+
+    after_marker(take_long)
     for _ in range(2):
         await pay.enqueue()
     async with running(app):
         await until(has_started_twice)
     assert starts[1] - starts[0] >= 10
+
+
+@on_memory
+@pytest.mark.parametrize("option", [True, False])
+async def test_a_cancel_after_the_start_is_logged(app, caplog, starts, hang, option):
+    """Its effect is unknown, and no `on_dead` task reports that."""
+    ref = await app.task(hang, at_most_once=option).enqueue()
+    async with running(app):
+        await until(lambda: starts)
+        await ref.cancel()
+        await reaches(ref, state="cancelled")
+    warnings = logged(caplog, "job.cancelled_after_start")
+    assert [ref.id in each.getMessage() for each in warnings] == [True] * option

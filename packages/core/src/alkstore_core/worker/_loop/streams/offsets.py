@@ -12,6 +12,7 @@ from alkstore_core._store.fencing import read_epoch
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError
 from alkstore_core.support.outages import OutageLog, outages_of
+from alkstore_core.support.spawning import abandonable
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.checkpoint import Checkpoint
@@ -27,6 +28,7 @@ _log = logging.getLogger("alkstore_core.worker._streams.offsets")
 
 SAVE_EVERY: Final = 100
 SAVE_AFTER_S: Final = 1.0
+COMMIT_WAIT_S: Final = 2.0
 
 
 class MovedError(Exception):
@@ -141,9 +143,19 @@ class Offsets:
         return saved
 
     async def read_committed(self) -> int:
-        """Return the saved offset, after waiting for any transaction that is changing it."""
-        async with Records(self._store).transaction() as session:
-            return await session.lock_offset(self._stream.name, self._name)
+        """Return the saved offset, after waiting briefly for a commit that is changing it.
+
+        The wait is limited, because a failed handler may have left its transaction open.
+        """
+
+        async def wait_for_lock() -> None:
+            async with Records(self._store).transaction() as session:
+                await session.lock_offset(self._stream.name, self._name)
+
+        with contextlib.suppress(TimeoutError, DatabaseError):
+            async with asyncio.timeout(COMMIT_WAIT_S):
+                await abandonable(wait_for_lock())
+        return await self._stream.get_offset(self._name)
 
     async def can_be_saved(self) -> bool:
         """Return whether the database accepts writes, using a write that changes nothing."""

@@ -6,15 +6,18 @@ afterwards, the next attempt finds the marker and fails.
 
 from __future__ import annotations
 
+import logging
 from typing import TYPE_CHECKING, Final
 
 from attrs import evolve
 
 from alkstore_core._attempts.deliberate import imposed_failure
 from alkstore_core._attempts.exceptions import Snooze
+from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state import keys
 from alkstore_core._store.records import Records
 from alkstore_core.errors import DatabaseError
+from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
 
 if TYPE_CHECKING:
@@ -28,8 +31,10 @@ _NO_REPEAT: Final = (
     "whether it has had its effect"
 )
 
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
-async def mark_start(context: TaskAttempt) -> bool:
+
+async def mark_start(context: TaskAttempt, host: Host) -> bool:
     """Commit that a job starts, and return whether to call its function.
 
     If the function is not called after all, the attempt's outcome deletes the marker.
@@ -45,6 +50,8 @@ async def mark_start(context: TaskAttempt) -> bool:
     try:
         is_first = await (await Records(context.store).writer()).add_records((marker,))
     except DatabaseError as error:
+        text = f"cannot store that it starts, so it waits and tries again: {storable_error(error)}"
+        host.warn_once("job.start_refused", text, run)
         raise Snooze(1) from error
     # A cancel, timeout or lost claim during that write may have found nothing to interrupt.
     if context.accept_cancel() or run.cause is not None:
@@ -62,6 +69,16 @@ def reject_wait(error: BaseException) -> None:
     """Raise `Fail` if the function has ended by asking to run again, as a `sleep` does."""
     if issubclass(type(error), Snooze):
         raise imposed_failure(f"the job asked to wait or run later, but {_NO_REPEAT}") from error
+
+
+def warn_of_cancel(run: Run, error: BaseException) -> None:
+    """Log that a cancelled job's effect is unknown, because no `on_dead` task will say so."""
+    _log.warning(
+        "%s: job %d (%s) was cancelled after it had started, so check whether it has had its "
+        "effect; it ended with %s",
+        *(run.route.executor.label, run.job.id, run.ref, storable_error(error)),
+        extra=job_event("job.cancelled_after_start", run.job),
+    )
 
 
 def warn_of_repeat(run: Run, task: Definition, host: Host) -> None:
