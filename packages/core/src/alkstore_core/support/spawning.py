@@ -45,14 +45,3 @@ def start_task(
 def as_future(work: Awaitable[T]) -> asyncio.Future[T]:
     """Return a future, like `asyncio.ensure_future`, but never start a coroutine eagerly."""
     return start_task(work) if asyncio.iscoroutine(work) else asyncio.ensure_future(work)
-
-
-async def abandonable(work: Awaitable[T]) -> T:
-    """Await `work`, but not its cancellation, which a transaction defers until a call ends."""
-    task = as_future(work)
-    task.add_done_callback(lambda done: done.cancelled() or done.exception())
-    try:
-        await asyncio.wait([task])
-    finally:
-        task.cancel()
-    return task.result()

@@ -19,6 +19,10 @@ from alkstore_core.worker._loop.streams.offsets import Offsets
 
 NAMES = ("orders", "ledger")
 LONG_S = 777
+BLOCKED = (
+    "SELECT count(*) FROM pg_locks WHERE NOT granted AND pid IN "
+    "(SELECT pid FROM pg_stat_activity WHERE datname = current_database())"
+)
 
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 
@@ -231,63 +235,38 @@ async def test_it_is_final_after_a_plain_save_too(desk):
     assert desk.tried == [1, 2]
 
 
+@pytest.fixture
+def refusals(desk, monkeypatch):
+    """The errors that the next reads of the offset raise, once the handler has been called."""
+    errors, read = [], type(desk.stream).get_offset
+
+    async def refusing(*arguments):
+        if errors and desk.tried:
+            raise errors.pop()
+        return await read(*arguments)
+
+    monkeypatch.setattr(type(desk.stream), "get_offset", refusing)
+    return errors
+
+
 @in_memory
 @pytest.mark.usefixtures("first")
-async def test_an_outage_after_the_commit_does_not_lead_to_a_retry(desk, caplog, monkeypatch):
+async def test_an_outage_after_the_commit_does_not_lead_to_a_retry(desk, caplog, refusals):
     """The consumer cannot read its offset at first."""
-    read = Offsets.read_committed
-
-    async def fail_once(_):
-        monkeypatch.setattr(Offsets, "read_committed", read)
-        raise DatabaseError("away")
-
-    monkeypatch.setattr(Offsets, "read_committed", fail_once)
+    refusals.append(DatabaseError("away"))
     async with desk.running(saving(desk, "commit")):
         await desk.has_handled(2)
-    assert (desk.tried, len(errors_after_commit(caplog))) == ([1, 2], 1)
+    assert (desk.tried, len(errors_after_commit(caplog)), refusals) == ([1, 2], 1, [])
 
 
 @in_memory
 @pytest.mark.usefixtures("first")
-async def test_a_shutdown_ends_the_wait_for_an_answer(desk, monkeypatch):
+async def test_a_shutdown_ends_the_wait_for_an_answer(desk, refusals):
     """The next worker starts from whichever offset is saved."""
-
-    async def fail(_):
-        raise DatabaseError("away")
-
-    monkeypatch.setattr(Offsets, "read_committed", fail)
+    refusals += [DatabaseError("away")] * 1000
     async with desk.running(saving(desk, "commit"), grace=LONG_S):
         await until(lambda: desk.tried)
     assert desk.tried == [1]
-
-
-@pytest.mark.usefixtures("first")
-async def test_a_commit_that_outlasts_the_handler_is_final(desk, caplog, monkeypatch):
-    """The handler has given up on its transaction, which the server commits only later."""
-    is_read, read, commits = asyncio.Event(), Offsets.read_committed, []
-
-    async def reading(offsets):
-        is_read.set()
-        return await read(offsets)
-
-    async def commit_late(event, is_saved):
-        async with desk.store.transaction() as tx:
-            await tx.save_offset_tx(*NAMES, event.offset)
-            is_saved.set()
-            await is_read.wait()
-            await asyncio.sleep(0.1)
-
-    async def handle(number: int, event: StreamEvent):
-        if number == 1:
-            commits.append(asyncio.create_task(commit_late(event, is_saved := asyncio.Event())))
-            await is_saved.wait()
-        await desk.handle(number)
-
-    monkeypatch.setattr(Offsets, "read_committed", reading)
-    async with desk.running(handle):
-        await desk.has_handled(2)
-    await asyncio.gather(*commits)
-    assert (desk.tried, len(errors_after_commit(caplog))) == ([1, 2], 1)
 
 
 @pytest.mark.parametrize("kind", ["async", "plain"])
@@ -314,24 +293,47 @@ async def test_a_timeout_after_the_commit_is_final(desk, clock, caplog, kind):
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
-async def test_a_transaction_that_the_handler_leaves_open_does_not_stall_it(
-    desk, first, url, clock, monkeypatch
+@pytest.mark.parametrize("ending", ["commits late", "stays open"])
+@pytest.mark.usefixtures("first")
+async def test_a_transaction_that_outlasts_its_handler(
+    desk, url, clock, caplog, monkeypatch, ending
 ):
-    """Its retry uses the same connection, and so is the only thing that can end the transaction."""
-    monkeypatch.setattr(f"{Offsets.__module__}.COMMIT_WAIT_S", 0.1)
+    """The consumer waits for it with one connection, and for at most one lease.
+
+    Only the retry can end a transaction that the handler has left open on its connection.
+    """
+    monkeypatch.setattr(f"{Offsets.__module__}.LOCK_WAIT_S", 0.05)
+    waits, wait = [], Offsets.wait_until_unlocked
+
+    async def counting(offsets):
+        waits.append(is_unlocked := await wait(offsets))
+        return is_unlocked
 
     async def handle(number: int, event: StreamEvent):
-        await connection.execute("BEGIN" if not desk.tried else "ROLLBACK; BEGIN")
+        await connection.execute("ROLLBACK; BEGIN")
         await desk.store.join(connection).save_offset_tx(*NAMES, event.offset)
         await desk.handle(number)
         await connection.execute("COMMIT")
 
+    async def has_retried():
+        await clock.advance(1)
+        return len(desk.tried) > 1
+
+    monkeypatch.setattr(Offsets, "wait_until_unlocked", counting)
     connection = await asyncpg.connect(url)
     try:
-        async with desk.running(handle):
-            assert (await desk.reaches(state="failing")).failure.offset == first
+        desk.errors[1] = OSError("no answer")
+        async with desk.running(handle, lease=30):
+            await until(lambda: len(waits) >= 3)
+            assert (desk.tried, caplog.text.count("has not ended")) == ([1], 1)
+            assert await connection.fetchval(BLOCKED) <= 1
             desk.errors.clear()
-            await wait_out(clock, LONG_S)
-            await desk.has_handled(1, 2)
+            if ending == "commits late":
+                await connection.execute("COMMIT")
+                await desk.has_handled(2)
+            else:
+                await until(has_retried)
+                await desk.has_handled(1, 2)
     finally:
         await connection.close()
+    assert len(errors_after_commit(caplog)) == (ending == "commits late")

@@ -47,7 +47,7 @@ BUGS = [
     # A committed offset is not final: ever, or in an outage. Or one that was rolled back is.
     ("final save", _SAVES, 6, note_save, "if in_tx", "if False"),
     ("final save", _SAVES, 22, _IS_SAVED, "if not context.may_continue", "if True"),
-    ("own save", _SAVES, 7, _IS_SAVED, "saved >= offset", "True"),
+    ("own save", _SAVES, 7, _IS_SAVED, "return saved >= offset", "return True"),
 ]
 """The promise that each breaks, the options, the first seed to try, a function and its change."""
 

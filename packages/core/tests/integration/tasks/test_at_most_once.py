@@ -257,6 +257,7 @@ async def test_a_plain_function_does_not_start_after_its_end(
     async with running(app):
         await reaches(ref, state=state, attempts=1)
     assert not starts
+    assert not logged(caplog, "job.cancelled_after_start")
 
 
 @on_memory
@@ -424,3 +425,30 @@ async def test_a_cancel_after_the_start_is_logged(app, caplog, starts, hang, opt
         await reaches(ref, state="cancelled")
     warnings = logged(caplog, "job.cancelled_after_start")
     assert [ref.id in each.getMessage() for each in warnings] == [True] * option
+
+
+@on_memory
+@pytest.mark.parametrize("ending", ["sees it", "times out", "succeeds"])
+async def test_a_cancel_of_a_plain_function_is_logged_unless_it_succeeds(
+    app, clock, caplog, ending
+):
+    """It keeps running, so how it ends decides whether the cancel applies."""
+    jobs, release = [], threading.Event()
+
+    @app.task(at_most_once=True, timeout=5, keep_result=60)
+    def pay() -> bool:
+        jobs.append(current_job())
+        release.wait(30)
+        return ending == "sees it" and current_job().cancelled
+
+    ref = await pay.enqueue()
+    async with running(app):
+        await until(lambda: jobs)
+        await ref.cancel()
+        await until(lambda: jobs[0]._context.cancellation)
+        if ending == "times out":
+            await clock.advance(5)
+            await until(lambda: logged(caplog, "job.left_running"))
+        release.set()
+        await reaches(ref, state="succeeded" if ending == "succeeds" else "cancelled")
+    assert len(logged(caplog, "job.cancelled_after_start")) == (ending != "succeeds")

@@ -12,7 +12,7 @@ from alkstore_core._store.fencing import read_epoch
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError
 from alkstore_core.support.outages import OutageLog, outages_of
-from alkstore_core.support.spawning import abandonable
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.checkpoint import Checkpoint
@@ -28,7 +28,7 @@ _log = logging.getLogger("alkstore_core.worker._streams.offsets")
 
 SAVE_EVERY: Final = 100
 SAVE_AFTER_S: Final = 1.0
-COMMIT_WAIT_S: Final = 2.0
+LOCK_WAIT_S: Final = 2.0
 
 
 class MovedError(Exception):
@@ -60,6 +60,7 @@ class Offsets:
         self._unsaved = 0
         self._dirty = Alarm(store)
         self._is_registered = False
+        self._locking: asyncio.Task[bool] | None = None
 
     async def register(self, *, again: bool = False) -> None:
         """Save the offset 0 for a new consumer, so that code which trims the stream can see it."""
@@ -142,20 +143,25 @@ class Offsets:
             raise MovedError
         return saved
 
-    async def read_committed(self) -> int:
-        """Return the saved offset, after waiting briefly for a commit that is changing it.
+    async def wait_until_unlocked(self) -> bool:
+        """Wait briefly until no transaction is changing the offset. Return whether none is."""
+        # A cancelled call keeps its connection until it gets the lock, so start one at a time.
+        if self._locking is None or self._locking.done():
+            self._locking = start_task(self._pass_lock())
+        task = self._locking
+        try:
+            await asyncio.wait([task], timeout=LOCK_WAIT_S)
+        finally:
+            if not task.cancelling():
+                task.cancel()
+        return task.done() and not task.cancelled() and task.result()
 
-        The wait is limited, because a failed handler may have left its transaction open.
-        """
-
-        async def wait_for_lock() -> None:
+    async def _pass_lock(self) -> bool:
+        with contextlib.suppress(AlkstoreError):
             async with Records(self._store).transaction() as session:
                 await session.lock_offset(self._stream.name, self._name)
-
-        with contextlib.suppress(TimeoutError, DatabaseError):
-            async with asyncio.timeout(COMMIT_WAIT_S):
-                await abandonable(wait_for_lock())
-        return await self._stream.get_offset(self._name)
+            return True
+        return False
 
     async def can_be_saved(self) -> bool:
         """Return whether the database accepts writes, using a write that changes nothing."""

@@ -18,9 +18,11 @@ from alkstore_core._state import keys
 from alkstore_core._store.records import Records
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.logs import job_event
+from alkstore_core.support.shards import public_id
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
 
 if TYPE_CHECKING:
+    from alkstore_core._attempts.decision import Decision
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
@@ -71,14 +73,17 @@ def reject_wait(error: BaseException) -> None:
         raise imposed_failure(f"the job asked to wait or run later, but {_NO_REPEAT}") from error
 
 
-def warn_of_cancel(run: Run, error: BaseException) -> None:
-    """Log that a cancelled job's effect is unknown, because no `on_dead` task will say so."""
-    _log.warning(
-        "%s: job %d (%s) was cancelled after it had started, so check whether it has had its "
-        "effect; it ended with %s",
-        *(run.route.executor.label, run.job.id, run.ref, storable_error(error)),
-        extra=job_event("job.cancelled_after_start", run.job),
-    )
+def warn_if_cancelled(context: TaskAttempt, decision: Decision) -> None:
+    """Log that a started job ends as cancelled, because no `on_dead` task will report it."""
+    is_cancelled = context.cancel_seen or (context.cancellation and decision.failure)
+    if is_cancelled and context.has_started:
+        run, job = context.run, context.job
+        _log.warning(
+            "%s: job %d (%s) was cancelled after it had started, so check whether it has had its "
+            "effect",
+            *(run.route.executor.label, job.id, public_id(context.shard, run.ref)),
+            extra=job_event("job.cancelled_after_start", job),
+        )
 
 
 def warn_of_repeat(run: Run, task: Definition, host: Host) -> None:
