@@ -261,10 +261,10 @@ async def test_an_outage_after_the_commit_does_not_lead_to_a_retry(desk, caplog,
 
 @in_memory
 @pytest.mark.usefixtures("first")
-async def test_a_shutdown_ends_the_wait_for_an_answer(desk, refusals):
+async def test_the_end_of_the_grace_period_ends_the_wait_for_an_answer(desk, refusals):
     """The next worker starts from whichever offset is saved."""
     refusals += [DatabaseError("away")] * 1000
-    async with desk.running(saving(desk, "commit"), grace=LONG_S):
+    async with desk.running(saving(desk, "commit")):
         await until(lambda: desk.tried)
     assert desk.tried == [1]
 
@@ -298,7 +298,7 @@ async def test_a_timeout_after_the_commit_is_final(desk, clock, caplog, kind):
 async def test_a_transaction_that_outlasts_its_handler(
     desk, url, clock, caplog, monkeypatch, ending
 ):
-    """The consumer waits for it with one connection, and for at most one lease.
+    """The consumer waits with one connection, for at most one lease, even through a pause.
 
     Only the retry can end a transaction that the handler has left open on its connection.
     """
@@ -325,10 +325,13 @@ async def test_a_transaction_that_outlasts_its_handler(
         desk.errors[1] = OSError("no answer")
         async with desk.running(handle, lease=30):
             await until(lambda: len(waits) >= 3)
-            assert (desk.tried, caplog.text.count("has not ended")) == ([1], 1)
+            assert (desk.tried, caplog.text.count("may not have ended")) == ([1], 1)
             assert await connection.fetchval(BLOCKED) <= 1
             desk.errors.clear()
             if ending == "commits late":
+                await desk.fleet.pause_consumer(*NAMES)
+                await desk.fleet.resume_consumer(*NAMES)
+                await until(lambda: len(waits) >= 5)
                 await connection.execute("COMMIT")
                 await desk.has_handled(2)
             else:
@@ -337,3 +340,12 @@ async def test_a_transaction_that_outlasts_its_handler(
     finally:
         await connection.close()
     assert len(errors_after_commit(caplog)) == (ending == "commits late")
+
+
+@pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+async def test_sqlite_does_not_wait_a_lease_for_the_lock(desk, first, caplog, monkeypatch):
+    """An open transaction would make the lease expire before the retry that could end it."""
+    monkeypatch.setattr(Offsets, "wait_until_unlocked", lambda _: asyncio.sleep(0, result=False))
+    async with desk.running(saving(desk, "rollback")):
+        assert (await desk.reaches(state="failing")).failure.offset == first
+    assert "may not have ended" not in caplog.text

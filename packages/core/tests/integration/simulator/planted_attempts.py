@@ -46,7 +46,14 @@ BUGS = [
     ("claim turn", _CALLS, 11, _WAIT, "self._mark() < end", "True"),
     # A committed offset is not final: ever, or in an outage. Or one that was rolled back is.
     ("final save", _SAVES, 6, note_save, "if in_tx", "if False"),
-    ("final save", _SAVES, 22, _IS_SAVED, "if not context.may_continue", "if True"),
+    (
+        "final save",
+        _SAVES,
+        22,
+        _IS_SAVED,
+        "self._refusals(refusal, offset, offset=offset)",
+        "return False",
+    ),
     ("own save", _SAVES, 7, _IS_SAVED, "return saved >= offset", "return True"),
 ]
 """The promise that each breaks, the options, the first seed to try, a function and its change."""
