@@ -8,6 +8,7 @@ from task_probes import WithProbes
 from task_rig import reaches, running
 from waiting import until
 
+from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
 from alkstore_core.tasks._running.context import running_job
 from alkstore_core.worker import TaskCancelled, current_job
@@ -112,14 +113,15 @@ class TestCancelling(WithProbes):
         assert not ran
 
     async def test_redrive_runs_a_job_that_died_before_its_cancellation(self, app, store):
-        """A claimed job is cancelled, but fails for good before its worker notices. The request to
-        cancel is discarded, so the job runs normally after a redrive.
+        """A request to cancel commits only after the job's death has been reported. The request is
+        discarded, so the job runs normally after a redrive.
         """
         ref = await app.task(lambda: 7, name="t", keep_result=60).enqueue()
         queue = store.queue("t")
         claimed = await queue.claim_one("other")
-        assert await ref.cancel()
         await claimed.fail("broken")
+        await app.run(burst=True, signals=False)
+        await request_stop(await Records(store).writer(), [ref.id])
 
         async def is_forgotten():
             return not [flag async for flag in Records(store).scan("cancel/")]
