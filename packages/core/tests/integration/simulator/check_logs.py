@@ -23,6 +23,11 @@ _OF_CLAIMS = {
     "job.starts_again": lambda history, claim: (
         claim.row.max_attempts == 1 and "at_most_once" not in history.task_options(claim.task)
     ),
+    "job.cancelled_after_start": lambda history, claim: (
+        claim.run
+        and "at_most_once" in history.task_options(claim.task)
+        and history.may_be_cancelled(claim.run.job)
+    ),
     "deploy.check_failed": lambda _, claim: claim.has_typo,
 }
 """For each of these events, whether a claim of its job explains it."""
