@@ -18,6 +18,6 @@ _NOT_REPEATED: Final = (
 )
 
 
-def after_loss(job: Job) -> Fail | Snooze:
+def after_loss(job: Job, *, at_most_once: bool = False) -> Fail | Snooze:
     """Return the exception that ends the attempt."""
-    return imposed_failure(_NOT_REPEATED) if job.max_attempts == 1 else Snooze(0)
+    return imposed_failure(_NOT_REPEATED) if at_most_once or job.max_attempts == 1 else Snooze(0)

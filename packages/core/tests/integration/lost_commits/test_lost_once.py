@@ -463,3 +463,23 @@ async def test_commit_in_plain_sql_ends_the_transaction(bank, kind):
 
     await bank.finish(await transfer.enqueue())
     assert bank.ledger() == ["debit", "credit"]
+
+
+async def test_at_most_once_does_not_start_over_in_a_later_attempt(bank):
+    """Its marker is lost too, but the worker knows that it has called the function."""
+
+    async def fail_first(handle, call_next):
+        if handle.job.attempts == 1:
+            raise OSError
+        return await call_next()
+
+    @bank.task(at_most_once=True, middlewares=[fail_first])
+    async def pay():
+        bank.runs += 1
+        bank.lag()
+        await bank.book("debit")
+        await bank.fail_over_async("DELETE FROM alkstore.__alkstore_records WHERE key ~ '^begun/'")
+
+    status = await bank.finish(await pay.enqueue())
+    assert (status.state, bank.runs) == ("failed", 1)
+    assert "lost commits" in status.last_error

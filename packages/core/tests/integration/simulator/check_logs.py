@@ -24,9 +24,9 @@ _OF_CLAIMS = {
         claim.row.max_attempts == 1 and "at_most_once" not in history.task_options(claim.task)
     ),
     "job.cancelled_after_start": lambda history, claim: (
-        claim.run
-        and "at_most_once" in history.task_options(claim.task)
-        and history.may_be_cancelled(claim.run.job)
+        "at_most_once" in history.task_options(claim.task)
+        # An interruption can reach a plain function's thread before the function's first line.
+        and (not claim.run or history.may_be_cancelled(claim.run.job))
     ),
     "deploy.check_failed": lambda _, claim: claim.has_typo,
 }
