@@ -82,7 +82,7 @@ class FaultyWorld(World):
         return run is self._victim and self.fault[0] in kinds
 
     async def _checkpoint(self, original, workflow, kind, name, *args, **options):
-        full_name = f"{strand.name}/{name}" if (strand := inside.get()) else name
+        full_name = f"{branch.name}/{name}" if (branch := inside.get()) else name
         if self._reaches(workflow.run, "suspend", f"before {full_name}"):
             workflow.stop(Parked(0))
         value = await original(workflow, kind, name, *args, **options)

@@ -10,7 +10,7 @@ from flow_rig import error_of, on_memory, redrive, start
 from task_rig import OnEveryEngine
 from waiting import until
 
-from alkstore_core.worker._tasks.workflows.lenient.forks import scheduler, strands
+from alkstore_core.worker._tasks.workflows.lenient.forks import branches, scheduler
 from alkstore_mem.testing import drain
 
 
@@ -212,7 +212,7 @@ class TestUnsafeReplays(OnEveryEngine):
         deploy in between, alkstore does not assume that it removed the sleep: the job dies. If the
         branch instead runs a step with the sleep's name, the job succeeds.
         """
-        monkeypatch.setattr(strands, "version_of", lambda _: "new")
+        monkeypatch.setattr(branches, "version_of", lambda _: "new")
         paid = []
 
         async def flow(job):

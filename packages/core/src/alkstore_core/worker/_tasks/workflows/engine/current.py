@@ -7,6 +7,6 @@ from contextvars import ContextVar
 from typing import Any, Final
 
 inside: Final[ContextVar[Any]] = ContextVar("alkstore_checkpoint", default=None)
-"""The `Checkpoint` or `Strand` in which the current code runs, or `None` outside both."""
+"""The `Checkpoint` or `ForkBranch` in which the current code runs, or `None` outside both."""
 tick: Final = itertools.count(1).__next__
 """Returns increasing numbers, which tell the order of two events in this process."""

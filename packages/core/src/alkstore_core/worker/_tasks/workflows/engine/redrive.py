@@ -1,6 +1,6 @@
 """Decide which failures of a dead workflow a redrive resumes: those that it did not act on.
 
-The function acts on a failure when it goes on to another checkpoint. Each strand keeps its own
+The function acts on a failure when it goes on to another checkpoint. Each branch keeps its own
 failures in the same way, and passes them to the checkpoint of its fork.
 """
 
@@ -14,7 +14,7 @@ P = TypeVar("P", bound=Checkpoint)
 
 
 class Failures(Generic[P]):
-    """The failed and unfinished checkpoints that one run has not acted on, outside strands."""
+    """The failed and unfinished checkpoints that one run has not acted on, outside branches."""
 
     def __init__(self) -> None:
         self.raised: list[P] = []

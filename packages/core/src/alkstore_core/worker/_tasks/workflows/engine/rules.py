@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 # The modules of these two classes import this one.
 Checkpoint: TypeAlias = Any
-Strand: TypeAlias = Any
+ForkBranch: TypeAlias = Any
 
 Timer: TypeAlias = Literal["sleep", "timeout"]
 
@@ -53,12 +53,14 @@ class Rules(ABC):
         """Index the saved records, which have just been loaded."""
 
     @abstractmethod
-    def check_caller(self, kind: str, name: str, strand: Strand | None, *, blocks: bool) -> None:
+    def check_caller(
+        self, kind: str, name: str, branch: ForkBranch | None, *, blocks: bool
+    ) -> None:
         """End the run if this thread or asyncio task must not enter a checkpoint."""
 
     @abstractmethod
     def new_checkpoint(
-        self, kind: str, name: str, strand: Strand | None, *, blocks: bool
+        self, kind: str, name: str, branch: ForkBranch | None, *, blocks: bool
     ) -> Checkpoint:
         """Create the checkpoint that the caller is entering. `name` is its whole path."""
 
@@ -93,12 +95,12 @@ class Rules(ABC):
     @abstractmethod
     async def run_fork(
         self, point: Checkpoint, functions: Mapping[str, Callable[[], Any]], limit: int | None
-    ) -> list[Strand]:
-        """Run a strand for each function, and return those whose outcome counts."""
+    ) -> list[ForkBranch]:
+        """Run a branch for each function, and return those whose outcome counts."""
 
     @abstractmethod
-    async def run_branch(self, strand: Strand, function: Callable[[], Any]) -> None:
-        """Call a strand's function, and give the strand its value or its error."""
+    async def run_branch(self, branch: ForkBranch, function: Callable[[], Any]) -> None:
+        """Call a branch's function, and give the branch its value or its error."""
 
     @abstractmethod
     def check_end(self, error: BaseException | None) -> None:

@@ -46,8 +46,8 @@ _MANUAL_RUN_S: Final = 60
 
 def check_arguments(point: LenientCheckpoint, call: Callable[..., Any]) -> None:
     """Note the arguments that `call` has bound, and compare them with the saved ones."""
-    order = (point.strand or point.workflow).order
-    if "args" in point.fields or not (order or point.strand or point.sequencer):
+    order = (point.fork_branch or point.workflow).order
+    if "args" in point.fields or not (order or point.fork_branch or point.sequencer):
         return
     if point.sequencer is not None and point.sequencer.order.is_late(point):
         order += 1
@@ -77,8 +77,8 @@ def check_arguments(point: LenientCheckpoint, call: Callable[..., Any]) -> None:
             "another order; use the list that job.map returns instead of one that branches share, "
             "and get values that change, such as the time, in a step"
         )
-    if point.strand is not None:
-        point.strand.board.replay.note_mismatch(point)
+    if point.fork_branch is not None:
+        point.fork_branch.board.replay.note_mismatch(point)
 
 
 def fingerprint(call: Callable[..., Any]) -> list[str]:

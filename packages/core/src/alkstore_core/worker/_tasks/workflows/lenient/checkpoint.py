@@ -11,7 +11,7 @@ from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.current import tick
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+from alkstore_core.worker._tasks.workflows.engine.forks.branches import ForkBranch
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -35,8 +35,8 @@ class LenientCheckpoint(Checkpoint):
     def __init__(
         self, workflow: LenientState, branch: Branch, kind: str, name: str, *, blocks: bool
     ) -> None:
-        strand = branch if isinstance(branch, Strand) else None
-        super().__init__(workflow, strand, kind, name, blocks=blocks)
+        fork_branch = branch if isinstance(branch, ForkBranch) else None
+        super().__init__(workflow, fork_branch, kind, name, blocks=blocks)
         self.branch = branch
         self.cancels: list[Any] = []
         """The messages of the cancellations that wait for the checkpoint's turn."""
@@ -95,7 +95,7 @@ class LenientCheckpoint(Checkpoint):
             )
 
     def reject_overlap(self, branch: Branch) -> None:
-        """Fail the job if an asyncio timeout surrounds this fork, or a strand's checkpoint."""
+        """Fail the job if an asyncio timeout surrounds this fork, or a fork branch's checkpoint."""
         if branch.live_timeouts():
             self.fail(
                 "it is inside an asyncio timeout, which a later run would not repeat; use "

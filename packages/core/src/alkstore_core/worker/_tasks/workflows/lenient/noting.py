@@ -55,7 +55,7 @@ def start_timeout(
     """Start the timer of an asyncio timeout, which may have to wait for its turn."""
     branches = _branches(attempt)
     branch = branches.current() if branches else inside.get()
-    if not isinstance(branch, Branch):  # A strand is one too, so that it can reject them.
+    if not isinstance(branch, Branch):  # A fork branch is one too, so that it can reject them.
         return start(*given, **options)
     timeout = Timeout(branch, functools.partial(given[1], *given[2:]))
     timeout.handle = start(given[0], _ring, branches, timeout, **options)

@@ -55,7 +55,7 @@ class LenientState(Workflow):
         self.has_overtaken = False
         """Whether this run has got such a step's saved value earlier than the first run did."""
         self.is_patient = True
-        """Whether the replay of a fork still waits for strands that await something else."""
+        """Whether the replay of a fork still waits for fork branches that await something else."""
         self.has_moved = False
         """Whether a checkpoint has been rejected because it was saved outside its branch."""
         self._paced_key = f"{layout.steps(context.ref)}{PACED_PART}"

@@ -107,7 +107,7 @@ class Arguments:
         if saved is not None:
             if not saved.startswith(ANONYMOUS):
                 self._replaced[saved] = point.name
-            forks = point.strand.path if point.strand else ()
+            forks = point.fork_branch.path if point.fork_branch else ()
             is_positional = point.kind == "gather" or any(f.point.kind == "parallel" for f in forks)
             is_checked = self._is_rehearsed or point.workflow.task.check_arguments
             self._report(point, is_held=is_positional or is_checked)

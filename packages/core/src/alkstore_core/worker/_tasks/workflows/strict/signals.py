@@ -35,7 +35,9 @@ def hold_for_signal(
         return []
     # A fork raises the error of only one branch, but each sender should be able to correct its own.
     failed = (
-        p for p in resets if p.strand and (p.strand.error is not None or p.strand.lost_races())
+        p
+        for p in resets
+        if p.fork_branch and (p.fork_branch.error is not None or p.fork_branch.lost_races())
     )
     waits = [each for each in failed if each.is_mistyped and not _is_outcome_of_another(each)]
     waits = [first, *waits]
@@ -43,7 +45,10 @@ def hold_for_signal(
     workflow.hold(
         f"{error}; send the signal again with a valid value, or correct the type of {first}"
     )
-    return [*waits, *(fork.point for each in waits if each.strand for fork in each.strand.path)]
+    return [
+        *waits,
+        *(fork.point for each in waits if each.fork_branch for fork in each.fork_branch.path),
+    ]
 
 
 def _is_outcome_of_another(point: Checkpoint) -> bool:

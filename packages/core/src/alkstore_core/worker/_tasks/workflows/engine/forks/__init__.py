@@ -1,5 +1,6 @@
 """Run the branches of `map`, `parallel` and `race`.
 
-A *fork* is one call of these, and a *strand* is one of its branches. Unlike a branch that asyncio
-starts, a strand reports what it is doing, so the scheduler knows when all of them wait.
+A *fork* is one call of these methods, and a `ForkBranch` runs one of its functions. Unlike a branch
+that asyncio starts (see `lenient/branches.py`), a fork's branch reports what it is doing, so the
+scheduler knows when all of them are waiting.
 """

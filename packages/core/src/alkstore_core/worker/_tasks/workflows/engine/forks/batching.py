@@ -1,4 +1,4 @@
-"""Store the records of many strands in one statement, instead of taking a connection for each."""
+"""Store the records of many branches in one statement, instead of taking a connection for each."""
 
 from __future__ import annotations
 

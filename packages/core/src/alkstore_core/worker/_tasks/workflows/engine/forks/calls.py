@@ -7,15 +7,15 @@ import inspect
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._attempts.exceptions import Suspended
+from alkstore_core.worker._tasks.workflows.engine.forks.branches import State
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_success, save_outcome
 from alkstore_core.worker._tasks.workflows.engine.forks.scheduler import Scheduler
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
+    from alkstore_core.worker._tasks.workflows.engine.forks.branches import Fork, ForkBranch
 
 
 async def map_items(
@@ -62,11 +62,11 @@ async def _results(
     return_exceptions: bool,
 ) -> list[Any]:
     numbered = {str(n): each for n, each in enumerate(functions)}
-    strands = await point.workflow.run_fork(point, numbered, limit)
-    for each in () if return_exceptions else strands:
+    branches = await point.workflow.run_fork(point, numbered, limit)
+    for each in () if return_exceptions else branches:
         if each.error is not None:
             raise each.error
-    return [each.value if each.error is None else each.error for each in strands]
+    return [each.value if each.error is None else each.error for each in branches]
 
 
 def is_plain(function: Callable[[], Any]) -> bool:
@@ -77,8 +77,8 @@ def is_plain(function: Callable[[], Any]) -> bool:
     return not (is_lambda or any(map(inspect.iscoroutinefunction, forms)))
 
 
-async def join(fork: Fork, scheduler: type[Scheduler] = Scheduler) -> list[Strand]:
-    """Run a fork, and return the strands whose outcome counts."""
+async def join(fork: Fork, scheduler: type[Scheduler] = Scheduler) -> list[ForkBranch]:
+    """Run a fork, and return the branches whose outcome counts."""
     point, owner = fork.point, fork.owner
     if point.kind == "race":
         fork.board.races[fork] = None
@@ -86,36 +86,36 @@ async def join(fork: Fork, scheduler: type[Scheduler] = Scheduler) -> list[Stran
     try:
         await (owner.block(State.JOINING) if owner else scheduler(fork).run())
     finally:
-        strands = [each for key, each in fork.strands.items() if fork.winner in {None, key}]
-        has_failed = any(each.error is not None for each in strands)
+        branches = [each for key, each in fork.branches.items() if fork.winner in {None, key}]
+        has_failed = any(each.error is not None for each in branches)
         if fork.winner is None or has_failed:  # A race that has returned stays decided.
-            point.inner = [failure for each in strands for failure in each.failures]
+            point.inner = [failure for each in branches for failure in each.failures]
             if any(each.is_mistyped for each in point.inner):
                 point.inner += _mistyped_in_losers(fork)
             point.resets = ("value",) if has_failed or point.inner else ()
-            point.may_recover = any(map(_may_recover, strands))
+            point.may_recover = any(map(_may_recover, branches))
     if point.workflow.ending is not None:
         raise Suspended
-    if owner and (fork.is_undecided() or any(each.is_stopped for each in strands)):
+    if owner and (fork.is_undecided() or any(each.is_stopped for each in branches)):
         owner.stop()
-    for each in strands:
+    for each in branches:
         if each.error is None:
             await check_success(fork, each.key)
     # After a race, flush the failed attempts of the losers, which must not be repeated.
-    await (point.flush() if point.has("value") else save_outcome(fork, strands))
+    await (point.flush() if point.has("value") else save_outcome(fork, branches))
     if owner is not None:
-        owner.moment = max([owner.moment, *(each.moment for each in fork.strands.values())])
-        owner.has_waited |= any(each.has_waited for each in strands)
-    return strands
+        owner.moment = max([owner.moment, *(each.moment for each in fork.branches.values())])
+        owner.has_waited |= any(each.has_waited for each in branches)
+    return branches
 
 
 def _mistyped_in_losers(fork: Fork) -> list[Checkpoint]:
     """Return the waits of a race's losers whose copy of a wrong value would hide a correction."""
-    losers = (each for key, each in fork.strands.items() if fork.winner not in {None, key})
+    losers = (each for key, each in fork.branches.items() if fork.winner not in {None, key})
     return [p for each in losers for p in each.failures if p.is_mistyped]
 
 
-def _may_recover(strand: Strand) -> bool:
-    """Return whether a strand has a failure other than those that only a redrive resumes."""
-    is_saved = strand.error is None or any(each.error is strand.error for each in strand.failures)
-    return not is_saved or any(each.may_recover for each in strand.failures)
+def _may_recover(branch: ForkBranch) -> bool:
+    """Return whether a branch has a failure other than those that only a redrive resumes."""
+    is_saved = branch.error is None or any(each.error is branch.error for each in branch.failures)
+    return not is_saved or any(each.may_recover for each in branch.failures)

@@ -12,19 +12,21 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core._store.records import Records
-    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
+    from alkstore_core.worker._tasks.workflows.engine.forks.branches import Fork, ForkBranch
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
-async def save_outcome(fork: Fork, strands: Sequence[Strand], winner: str | None = None) -> None:
-    """Save the winner of a race and which of `strands` have failed, before anyone sees that."""
+async def save_outcome(
+    fork: Fork, branches: Sequence[ForkBranch], winner: str | None = None
+) -> None:
+    """Save the winner of a race and which of `branches` have failed, before anyone sees that."""
     point, board = fork.point, fork.board
     await point.flush()
-    fields = {"raised": [each.key for each in strands if each.error is not None]}
+    fields = {"raised": [each.key for each in branches if each.error is not None]}
     if winner is not None:
         # A loser that only waited for a signal has no record that says so.
-        inside = (s for each in board.forks for s in each.strands.values() if fork in s.path)
+        inside = (s for each in board.forks for s in each.branches.values() if fork in s.path)
         losers = [s for s in inside if s.path[fork] != winner and s.has_checkpoints()]
         fields["losers"] = [each.name for each in losers]
         _report_messages(fork, losers)
@@ -32,7 +34,7 @@ async def save_outcome(fork: Fork, strands: Sequence[Strand], winner: str | None
     fork.winner = winner
 
 
-def _report_messages(race: Fork, losers: Sequence[Strand]) -> None:
+def _report_messages(race: Fork, losers: Sequence[ForkBranch]) -> None:
     """Log the messages that branches have returned to a `map` or `parallel` that will not end."""
     if names := [each.point.name for each in losers if each.point.has_message]:
         run = race.point.workflow.run
@@ -47,12 +49,12 @@ def _report_messages(race: Fork, losers: Sequence[Strand]) -> None:
 def has_acted(fork: Fork) -> bool:
     """Return whether an earlier run went on to a checkpoint after this fork."""
     above = fork.owner.path.items() if fork.owner else ()
-    names = ["", *(each.strands[side].name for each, side in above)]
+    names = ["", *(each.branches[side].name for each, side in above)]
     return any(map(fork.board.replay.is_behind, names))
 
 
 async def check_success(fork: Fork, key: str) -> None:
-    """End the run if a strand has got past the error with which it ended in an earlier run."""
+    """End the run if a branch has got past the error with which it ended in an earlier run."""
     if not (fork.saved and key in fork.saved["raised"]):
         return
     point = fork.point
@@ -74,15 +76,15 @@ async def check_success(fork: Fork, key: str) -> None:
     point.stop(Snooze(0))
 
 
-def check_failure(strand: Strand, error: Exception, *, is_early: bool) -> None:
-    """End the attempt if a strand raises in code that an earlier run has passed.
+def check_failure(branch: ForkBranch, error: Exception, *, is_early: bool) -> None:
+    """End the attempt if a branch raises in code that an earlier run has passed.
 
     Such an error comes from the replay, so it must not win a race or become a result. `is_early`
-    says whether the error has kept the strand from reaching its saved checkpoints.
+    says whether the error has kept the branch from reaching its saved checkpoints.
     """
-    workflow, saved = strand.workflow, strand.fork.saved
-    if strand.lost_races() or (saved and strand.key in saved["raised"]):
+    workflow, saved = branch.workflow, branch.fork.saved
+    if branch.lost_races() or (saved and branch.key in saved["raised"]):
         return
     is_check = workflow.is_deploy_check and not workflow.has_advanced
-    if saved or is_early or (is_check and not strand.failures):
+    if saved or is_early or (is_check and not branch.failures):
         workflow.stop(error)

@@ -1,7 +1,7 @@
-"""Give strands their outcomes one at a time, and in the same order in every run.
+"""Give branches their outcomes one at a time, and in the same order in every run.
 
-Strands can share variables, such as a list or a budget, so that order is part of the workflow's
-state. Each outcome has a numbered *turn*, which is saved before its strand gets it. Each number is
+Branches can share variables, such as a list or a budget, so that order is part of the workflow's
+state. Each outcome has a numbered *turn*, which is saved before its branch gets it. Each number is
 the key of a record, so two overlapping deliveries of a job cannot both act on their own order.
 """
 
@@ -32,7 +32,7 @@ class Turns(Generic[S]):
         self._skipped: set[str] = set()
         self._ready: dict[str, S] = {}
         self.taken = 0
-        """The highest number of a turn that a strand has got."""
+        """The highest number of a turn that a branch has got."""
 
     def is_replaying(self) -> bool:
         """Return whether a turn that an earlier run saved is still to come."""
@@ -51,16 +51,18 @@ class Turns(Generic[S]):
         heapq.heappush(self._heap, (number, token))
         self._skipped.discard(token)  # Or `offer` would queue it twice, if it has replaced a sleep.
         key, ttl = f"{replay.turn_prefix}{number}", point.workflow.task.status_ttl
-        return record(key, [version, token, point.strand.name, point.name, moment], ttl, point.ref)
+        return record(
+            key, [version, token, point.fork_branch.name, point.name, moment], ttl, point.ref
+        )
 
-    def offer(self, token: str, strand: S) -> None:
-        """Note that a strand waits for its turn, which has been saved."""
-        self._ready[token] = strand
+    def offer(self, token: str, branch: S) -> None:
+        """Note that a branch waits for its turn, which has been saved."""
+        self._ready[token] = branch
         if token in self._skipped:
             heapq.heappush(self._heap, (self._replay.turns[token].number, token))
 
     def take(self) -> S | None:
-        """Return the strand whose turn it is, if that is ready."""
+        """Return the branch whose turn it is, if that is ready."""
         if self._heap and self._heap[0][1] in self._ready:
             number, token = heapq.heappop(self._heap)
             self.taken = max(self.taken, number)

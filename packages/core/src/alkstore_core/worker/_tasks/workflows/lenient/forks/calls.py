@@ -23,7 +23,7 @@ async def open_fork(point: LenientCheckpoint, given: Any) -> list[Any]:
     """Return the saved items of a fork. If there are none, save those that are `given`."""
     context, is_parallel = point.workflow.context, point.kind == "parallel"
     described = [fingerprint(each) for each in given] if is_parallel else given
-    if point.strand is None and context.branches is not None:
+    if point.fork_branch is None and context.branches is not None:
         point.reject_overlap(context.branches.current())
     is_list, is_same = point.kind == "map" and isinstance(given, list | tuple), True
     if items.is_new(point):

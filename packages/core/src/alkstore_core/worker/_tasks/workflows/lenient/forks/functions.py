@@ -1,4 +1,4 @@
-"""Run the function of a strand, and note when it awaits something other than a checkpoint."""
+"""Run the function of a branch, and note when it awaits something other than a checkpoint."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ import weakref
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Retry, Snooze
+from alkstore_core.worker._tasks.workflows.engine.forks.branches import State
 from alkstore_core.worker._tasks.workflows.engine.forks.calls import is_plain
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure, has_acted
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 from alkstore_core.worker._tasks.workflows.engine.step_calls import in_thread
 from alkstore_core.worker._tasks.workflows.lenient.forks import whole_branches
 from alkstore_core.worker._tasks.workflows.lenient.forks.whole_branches import AlreadyEnded
@@ -21,80 +21,80 @@ from alkstore_core.worker._tasks.workflows.lenient.run_state import unknown_orde
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator
 
-    from alkstore_core.worker._tasks.workflows.lenient.forks.strands import LenientStrand
+    from alkstore_core.worker._tasks.workflows.lenient.forks.branches import LenientForkBranch
 
 YIELD_S: Final = 0.1
-"""Real seconds for which a strand keeps its turn over `asyncio.sleep(0)`, as in `job.progress`."""
+"""Real seconds for which a branch keeps its turn over `asyncio.sleep(0)`, as in `job.progress`."""
 
 
-class StrandFunction:
-    """One call of a strand's function."""
+class ForkBranchFunction:
+    """One call of a branch's function."""
 
-    def __init__(self, strand: LenientStrand, function: Callable[[], Any]) -> None:
-        self._strand = strand
+    def __init__(self, branch: LenientForkBranch, function: Callable[[], Any]) -> None:
+        self._branch = branch
         self._function = function
         self._has_worked = False
         """Whether it has awaited or called something that may have had an effect."""
 
     async def run(self) -> None:
-        """Give the strand its outcome."""
-        strand, fork, whole = self._strand, self._strand.fork, self._strand.fork.whole
-        strand.task = weakref.ref(strand.runner)
-        saved, started_at = whole.saved_outcome(strand), strand.workflow.host.now()
-        is_new = whole.has_checkpoints and int(strand.key) >= whole.started_before
-        if strand.lost_races() and not saved and (is_new or not strand.has_checkpoints()):
-            strand.stop()
-        is_skipped = saved is not None and whole.can_restore(strand, saved)
+        """Give the branch its outcome."""
+        branch, fork, whole = self._branch, self._branch.fork, self._branch.fork.whole
+        branch.task = weakref.ref(branch.runner)
+        saved, started_at = whole.saved_outcome(branch), branch.workflow.host.now()
+        is_new = whole.has_checkpoints and int(branch.key) >= whole.started_before
+        if branch.lost_races() and not saved and (is_new or not branch.has_checkpoints()):
+            branch.stop()
+        is_skipped = saved is not None and whole.can_restore(branch, saved)
         try:
-            strand.value = None if is_skipped else await self._call()
+            branch.value = None if is_skipped else await self._call()
         except AlreadyEnded:
             is_skipped = True  # A deploy has put its work into a step.
         except (Retry, Snooze):
             raise
         except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
-            if not strand.is_stopped:
-                check_failure(strand, error, is_early=_is_early(strand, error))
-            strand.error = error
+            if not branch.is_stopped:
+                check_failure(branch, error, is_early=_is_early(branch, error))
+            branch.error = error
         else:
-            has_recovered = not is_skipped and strand.point is fork.point
+            has_recovered = not is_skipped and branch.point is fork.point
             if saved and "class" in saved and has_recovered and has_acted(fork):
                 # The workflow has acted on the error, so this success must not replace it.
-                await whole_branches.keep_error(strand, saved)
+                await whole_branches.keep_error(branch, saved)
                 is_skipped = True
         if saved and is_skipped:
             self._skip(saved)
-        is_whole = saved or whole.is_whole(strand, has_worked=self._has_worked)
-        if is_whole and strand.point is fork.point and not strand.is_stopped:
-            await whole_branches.finish(strand, started_at, has_worked=self._has_worked)
+        is_whole = saved or whole.is_whole(branch, has_worked=self._has_worked)
+        if is_whole and branch.point is fork.point and not branch.is_stopped:
+            await whole_branches.finish(branch, started_at, has_worked=self._has_worked)
 
     def _skip(self, saved: dict[str, Any]) -> None:
-        strand = self._strand
+        branch = self._branch
         if not saved["worked"]:
-            strand.workflow.warn(
+            branch.workflow.warn(
                 "branch.skipped",
-                f"branch {strand.name!r} reached no checkpoint, so this run skips it and lacks "
+                f"branch {branch.name!r} reached no checkpoint, so this run skips it and lacks "
                 "its changes to shared variables; if it has no effect, call job.skip() in it",
             )
-        strand.fork.whole.restore(strand, saved)
+        branch.fork.whole.restore(branch, saved)
         self._lose_order()
 
     async def _call(self) -> Any:
-        strand = self._strand
-        blocks = not strand.has_checkpoints() and is_plain(self._function)
-        if (blocks and strand.races()) or not (strand.has_checkpoints() or strand.has_room()):
-            await strand.block(State.BEGINNING)
-            strand.become(State.RUNNING)
+        branch = self._branch
+        blocks = not branch.has_checkpoints() and is_plain(self._function)
+        if (blocks and branch.races()) or not (branch.has_checkpoints() or branch.has_room()):
+            await branch.block(State.BEGINNING)
+            branch.become(State.RUNNING)
         if blocks:
             self._leave_turn(State.CALLING)
-            strand.is_new_call = True
-            value = await in_thread(strand.workflow, self._function, strand.confirm_call)
-            strand.become(State.RUNNING)
+            branch.is_new_call = True
+            value = await in_thread(branch.workflow, self._function, branch.confirm_call)
+            branch.become(State.RUNNING)
         else:
-            await strand.confirm_call()
+            await branch.confirm_call()
             value = self._function()
         if inspect.isawaitable(value):
             value = await self._observe(value)
-            _check_return(strand, has_awaited=self._has_worked)
+            _check_return(branch, has_awaited=self._has_worked)
             return value
         # A lambda may have called a blocking client, unless it skips the item.
         self._has_worked |= value is not None
@@ -102,8 +102,8 @@ class StrandFunction:
 
     @types.coroutine
     def _observe(self, work: Any) -> Generator[Any, Any, Any]:
-        """Await `work`. If it blocks while the strand is `RUNNING`, that is not in a checkpoint."""
-        strand, steps = self._strand, work if inspect.isgenerator(work) else work.__await__()
+        """Await `work`. If it blocks while the branch is `RUNNING`, that is not in a checkpoint."""
+        branch, steps = self._branch, work if inspect.isgenerator(work) else work.__await__()
         thrown: list[BaseException] = []
         yielded_at = None
         while True:
@@ -113,49 +113,49 @@ class StrandFunction:
                 return stop.value
             yielded_at = yielded_at or time.monotonic() if awaited is None else None
             keeps_turn = yielded_at is not None and time.monotonic() < yielded_at + YIELD_S
-            if strand.state is State.RUNNING and not keeps_turn:
-                strand.is_at_lock = _awaits_lock(work)
+            if branch.state is State.RUNNING and not keeps_turn:
+                branch.is_at_lock = _awaits_lock(work)
                 self._leave_turn(State.AWAITING)
             try:
                 yield awaited
             except BaseException as error:  # noqa: BLE001 - raised in `work`.
                 thrown.append(error)
-            if strand.state is State.AWAITING and (awaited is not None or thrown):
-                strand.become(State.RUNNING)
+            if branch.state is State.AWAITING and (awaited is not None or thrown):
+                branch.become(State.RUNNING)
 
     def _leave_turn(self, state: State) -> None:
-        """Let other strands go on. The code after this point runs in an order that is not saved."""
-        strand, self._has_worked = self._strand, True
+        """Let other branches continue. The code that follows runs in an order that is not saved."""
+        branch, self._has_worked = self._branch, True
         self._lose_order()
-        strand.become(state)
+        branch.become(state)
 
     def _lose_order(self) -> None:
         """Note that the workflow's variables may differ from run to run, if it can reach any."""
-        call, fork = functools.partial(self._function), self._strand.fork
+        call, fork = functools.partial(self._function), self._branch.fork
         # The last argument of a `map` is its own copy of the item.
         bound = *call.args[: -1 if fork.point.kind == "map" else None], *call.keywords.values()
         function = inspect.unwrap(call.func)
         is_isolated = inspect.isfunction(function) and not function.__closure__
         if not (is_isolated and all(isinstance(each, int | float | str) for each in bound)):
-            fork.order = self._strand.order = unknown_order()
+            fork.order = self._branch.order = unknown_order()
 
 
-def _is_early(strand: LenientStrand, error: Exception) -> bool:
-    """Return whether a strand raises before its saved checkpoints, except for a new step."""
-    sources = (each for each in strand.workflow.failures.raised if each.error is error)
+def _is_early(branch: LenientForkBranch, error: Exception) -> bool:
+    """Return whether a branch raises before its saved checkpoints, except for a new step."""
+    sources = (each for each in branch.workflow.failures.raised if each.error is error)
     is_new = any("inserted" in each.fields or each.original for each in sources)
-    return strand.is_behind() and not (strand.failures or is_new)
+    return branch.is_behind() and not (branch.failures or is_new)
 
 
-def _check_return(strand: LenientStrand, *, has_awaited: bool) -> None:
-    """Fail the job if something that a strand has read made it skip its saved checkpoints."""
-    fork, replay = strand.fork, strand.workflow.replay
-    if not strand.is_behind() or strand.is_stopped:
+def _check_return(branch: LenientForkBranch, *, has_awaited: bool) -> None:
+    """Fail the job if something that a branch has read made it skip its saved checkpoints."""
+    fork, replay = branch.fork, branch.workflow.replay
+    if not branch.is_behind() or branch.is_stopped:
         return
     # A deploy may remove checkpoints, but beside another `await` that looks like a decision.
-    if has_awaited or not (fork.has_other_code or replay.is_last_from_other_code(strand.name)):
+    if has_awaited or not (fork.has_other_code or replay.is_last_from_other_code(branch.name)):
         fork.point.fail(
-            f"branch {strand.key!r} returned before {replay.last(strand.name)!r}, "
+            f"branch {branch.key!r} returned before {replay.last(branch.name)!r}, "
             "which an earlier run had reached; read what it decides on in a step, or if a "
             "deploy has removed that checkpoint, keep an empty step with its name"
         )

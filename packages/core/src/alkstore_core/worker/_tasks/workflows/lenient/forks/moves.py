@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 from alkstore_core.spi import RecordWrite
 from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import FORMAT
+from alkstore_core.worker._tasks.workflows.engine.forks.branches import FORKS
 from alkstore_core.worker._tasks.workflows.engine.forks.replay import Replay
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import FORKS
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
@@ -81,11 +81,11 @@ def _reject_move(point: Checkpoint, other: str) -> NoReturn:
 
 def check_move(workflow: LenientState, point: Checkpoint) -> bool:
     """Fail the job if a new checkpoint has moved. Return whether one in a sibling may have."""
-    strand = point.strand
-    replay, local = workflow.replay, point.name.removeprefix(f"{strand.name}/")
-    if point.kind in {*FORKS, "branch"} or point.name in replay.effects.get(strand.name, ()):
+    fork_branch = point.fork_branch
+    replay, local = workflow.replay, point.name.removeprefix(f"{fork_branch.name}/")
+    if point.kind in {*FORKS, "branch"} or point.name in replay.effects.get(fork_branch.name, ()):
         return False
-    outer = [fork.owner.name if fork.owner else "" for fork in strand.path]
+    outer = [fork.owner.name if fork.owner else "" for fork in fork_branch.path]
     for branch in outer:
         if (old := f"{branch}/{local}" if branch else local) in replay.unreached_effects(branch):
             workflow.has_moved = True

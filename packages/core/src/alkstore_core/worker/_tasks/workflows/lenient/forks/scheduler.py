@@ -1,4 +1,4 @@
-"""Schedule strands that await something other than a checkpoint, which may never end."""
+"""Schedule branches that await something other than a checkpoint, which may never end."""
 
 from __future__ import annotations
 
@@ -7,20 +7,20 @@ import time
 from typing import TYPE_CHECKING, Final, cast
 
 from alkstore_core._attempts.exceptions import Parked
+from alkstore_core.worker._tasks.workflows.engine.forks.branches import State
 from alkstore_core.worker._tasks.workflows.engine.forks.scheduler import Scheduler
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 from alkstore_core.worker._tasks.workflows.lenient.forks.moves import undo_forks
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.lenient.forks.strands import LenientStrand
+    from alkstore_core.worker._tasks.workflows.lenient.forks.branches import LenientForkBranch
     from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
 STALL_S: Final = 30.0
-"""Real seconds for which strands that await something else may hold up all the others."""
+"""Real seconds for which branches that await something else may hold up all the others."""
 LOCK_STALL_S: Final = 1.0
 """The same on a manual clock if they are at locks, because it moves only between runs."""
 LOCK_RETRY_S: Final = 300
-"""Seconds until a job runs again if a strand was at a lock, which another job may have held."""
+"""Seconds until a job runs again if a branch was at a lock, which another job may have held."""
 
 
 class LenientScheduler(Scheduler):
@@ -39,10 +39,10 @@ class LenientScheduler(Scheduler):
             self._workflow.is_patient and self._board.has(State.AWAITING)
         )
 
-    def _stop_strands(self) -> None:
-        super()._stop_strands()
+    def _stop_branches(self) -> None:
+        super()._stop_branches()
         if (ending := self._workflow.ending) is not None:
-            # In a race, a strand may await something that never comes, and count on losing.
+            # In a race, a branch may await something that never comes, and count on losing.
             # A worker that is stopping gives it the rest of the grace period.
             racers = [] if isinstance(ending, Parked) else self._awaiting()
             stopped = list(filter(_is_replayable, self._awaiting()))
@@ -52,14 +52,14 @@ class LenientScheduler(Scheduler):
             stopped = [each for each in idle if won.intersection(each.lost_races())]
         else:
             return
-        for strand in stopped:
-            _cancel(strand)
+        for branch in stopped:
+            _cancel(branch)
 
     def _when_idle(self) -> float:
         return self._check_stall() if self._board.has(State.AWAITING) else super()._when_idle()
 
     def _check_stall(self) -> float:
-        """Handle strands that may be awaiting a sibling. Return the real seconds they have left."""
+        """Handle branches that may be awaiting a sibling. Return their remaining real seconds."""
         board, workflow = self._board, self._workflow
         awaiting = [each for each in self._awaiting() if not each.is_stopped]
         at_locks = all(each.is_at_lock for each in awaiting)
@@ -69,8 +69,8 @@ class LenientScheduler(Scheduler):
         if workflow.is_patient:
             workflow.is_patient = False
         elif losers := [each for each in awaiting if each.lost_races()]:
-            for strand in losers:
-                _cancel(strand)
+            for branch in losers:
+                _cancel(branch)
         elif not (awaiting and all(map(_is_replayable, awaiting))):
             return math.inf  # A branch without checkpoints is a step, and may take any time.
         elif at_locks and self._waiting():
@@ -88,15 +88,15 @@ class LenientScheduler(Scheduler):
             return math.inf
         return 0
 
-    def _awaiting(self) -> list[LenientStrand]:
-        return cast("list[LenientStrand]", self._board.strands(State.AWAITING))
+    def _awaiting(self) -> list[LenientForkBranch]:
+        return cast("list[LenientForkBranch]", self._board.branches(State.AWAITING))
 
 
-def _is_replayable(strand: LenientStrand) -> bool:
-    return strand.has_checkpoints() or strand.is_at_lock
+def _is_replayable(branch: LenientForkBranch) -> bool:
+    return branch.has_checkpoints() or branch.is_at_lock
 
 
-def _cancel(strand: LenientStrand) -> None:
-    if not strand.is_stopped:  # Otherwise it is cleaning up.
-        strand.is_stopped = True
-        strand.runner.cancel()
+def _cancel(branch: LenientForkBranch) -> None:
+    if not branch.is_stopped:  # Otherwise it is cleaning up.
+        branch.is_stopped = True
+        branch.runner.cancel()

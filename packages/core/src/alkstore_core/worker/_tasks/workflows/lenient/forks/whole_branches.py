@@ -22,15 +22,15 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
+    from alkstore_core.worker._tasks.workflows.engine.forks.branches import Fork, ForkBranch
 
 
 class AlreadyEnded(BaseException):
-    """Unwinds a strand that comes to a checkpoint although its outcome is saved."""
+    """Unwinds a branch that comes to a checkpoint although its outcome is saved."""
 
 
 class WholeBranches:
-    """Decides which strands of one fork are saved like a step, and which are replayed."""
+    """Decides which branches of one fork are saved like a step, and which are replayed."""
 
     def __init__(self, fork: Fork) -> None:
         point, replay = fork.point, fork.board.replay
@@ -40,31 +40,31 @@ class WholeBranches:
             n for n, name in enumerate(names, 1) if name in replay.branches or name in replay.whole
         )
         self.started_before = max(known, default=0)
-        """How many strands earlier runs are known to have started."""
+        """How many branches earlier runs are known to have started."""
         self.has_checkpoints = self._is_map and not replay.branches.isdisjoint(names)
         """Whether this is a `map` whose function has entered a checkpoint for any item."""
         self.has_skipped = False
-        """Whether this run has skipped a strand that it would replay if `has_checkpoints`."""
+        """Whether this run has skipped a branch that it would replay if `has_checkpoints`."""
         self._ended: set[str] = set()
-        """The keys of the strands that have a saved outcome."""
+        """The keys of the branches that have a saved outcome."""
 
-    def saved_outcome(self, strand: Strand) -> dict[str, Any] | None:
-        """Return what an earlier run saved for a strand that ended without a checkpoint."""
-        key = layout.step(strand.point.ref, f"{strand.name}/", "value")
-        if (stored := strand.workflow.saved.get(key)) is None:
+    def saved_outcome(self, branch: ForkBranch) -> dict[str, Any] | None:
+        """Return what an earlier run saved for a branch that ended without a checkpoint."""
+        key = layout.step(branch.point.ref, f"{branch.name}/", "value")
+        if (stored := branch.workflow.saved.get(key)) is None:
             return None
         saved: dict[str, Any] = json.loads(stored.value)
         if "value" in saved:
-            self._ended.add(strand.key)
+            self._ended.add(branch.key)
         return saved
 
-    def check_entry(self, strand: Strand) -> None:
-        """Keep a strand whose outcome is saved from entering a checkpoint."""
-        if strand.key in self._ended:
+    def check_entry(self, branch: ForkBranch) -> None:
+        """Keep a branch whose outcome is saved from entering a checkpoint."""
+        if branch.key in self._ended:
             raise AlreadyEnded
 
     async def note_checkpoint(self, point: Checkpoint) -> None:
-        """Note that a strand has entered a checkpoint."""
+        """Note that a branch has entered a checkpoint."""
         if self._is_map and not self.has_checkpoints:
             self.has_checkpoints = True
             if self.has_skipped:
@@ -72,92 +72,92 @@ class WholeBranches:
                 await point.put([point.write("begun", attempt=None)])
                 point.stop(Snooze(0))
 
-    def is_whole(self, strand: Strand, *, has_worked: bool) -> bool:
-        """Return whether to treat a strand that has entered no checkpoint as a step."""
-        is_skip = strand.may_skip or (self.has_checkpoints and not has_worked)
-        return not is_skip and strand.name not in strand.board.replay.branches
+    def is_whole(self, branch: ForkBranch, *, has_worked: bool) -> bool:
+        """Return whether to treat a branch that has entered no checkpoint as a step."""
+        is_skip = branch.may_skip or (self.has_checkpoints and not has_worked)
+        return not is_skip and branch.name not in branch.board.replay.branches
 
-    def can_restore(self, strand: Strand, saved: dict[str, Any]) -> bool:
-        """Return whether to use a strand's saved outcome instead of calling its function."""
+    def can_restore(self, branch: ForkBranch, saved: dict[str, Any]) -> bool:
+        """Return whether to use a branch's saved outcome instead of calling its function."""
         if "value" in saved:
-            return self.is_whole(strand, has_worked=saved["worked"])
-        is_replayable = self.has_checkpoints or strand.has_checkpoints()
+            return self.is_whole(branch, has_worked=saved["worked"])
+        is_replayable = self.has_checkpoints or branch.has_checkpoints()
         if saved["worked"] and "error" not in saved and not is_replayable:
-            strand.workflow.differs(
-                strand.fork.point,
-                f"branch {strand.key!r} has no checkpoint and its value could not be saved, so "
+            branch.workflow.differs(
+                branch.fork.point,
+                f"branch {branch.key!r} has no checkpoint and its value could not be saved, so "
                 f"this run would repeat its work; return another value: {saved['unsaved']}",
             )
         return False
 
-    def restore(self, strand: Strand, saved: dict[str, Any]) -> None:
-        """Give a strand its saved outcome."""
+    def restore(self, branch: ForkBranch, saved: dict[str, Any]) -> None:
+        """Give a branch its saved outcome."""
         self.has_skipped |= not saved["worked"]
         try:
             if "error" in saved:
-                strand.error = values.decode_error(saved, strand.workflow.task)
+                branch.error = values.decode_error(saved, branch.workflow.task)
             else:
-                strand.value = values.decode_typed(saved, strand.workflow.task)
+                branch.value = values.decode_typed(saved, branch.workflow.task)
         except CodecError as error:
-            problem = f"cannot decode the saved outcome of branch {strand.key!r}: {error}"
-            strand.fork.point.mismatch(problem)
+            problem = f"cannot decode the saved outcome of branch {branch.key!r}: {error}"
+            branch.fork.point.mismatch(problem)
 
-    async def replay(self, strand: Strand, call: Callable[[], Awaitable[None]]) -> bool:
-        """End a strand of an `App.workflow` as it has ended under `App.task`, if that is saved."""
-        if (saved := self.saved_outcome(strand)) is None:
+    async def replay(self, branch: ForkBranch, call: Callable[[], Awaitable[None]]) -> bool:
+        """End a branch of an `App.workflow` as it has ended under `App.task`, if that is saved."""
+        if (saved := self.saved_outcome(branch)) is None:
             return False
         if "error" in saved and "value" not in saved:
-            await keep_error(strand, saved)
-        is_skipped = self.can_restore(strand, saved)
+            await keep_error(branch, saved)
+        is_skipped = self.can_restore(branch, saved)
         try:
             if not is_skipped:
                 await call()
         except AlreadyEnded:
             is_skipped = True
         if is_skipped:
-            self.restore(strand, saved)
-        if strand.point is strand.fork.point and not strand.is_stopped:
-            await finish(strand, saved["from"], has_worked=saved["worked"])
+            self.restore(branch, saved)
+        if branch.point is branch.fork.point and not branch.is_stopped:
+            await finish(branch, saved["from"], has_worked=saved["worked"])
         return True
 
 
-async def keep_error(strand: Strand, saved: dict[str, Any]) -> None:
+async def keep_error(branch: ForkBranch, saved: dict[str, Any]) -> None:
     """Save an unsavable error as its class and message, so that the branch never runs again."""
-    point, workflow = strand.fork.point, strand.workflow
+    point, workflow = branch.fork.point, branch.workflow
     if "class" not in saved:  # Release 0.5 has saved only the text.
-        problem = f"the error of branch {strand.key!r} can only be replayed as TaskFailed"
+        problem = f"the error of branch {branch.key!r} can only be replayed as TaskFailed"
         workflow.differs(point, problem)
     name = saved.get("class", "alkstore_core.worker:TaskFailed")
     text, fields = values.encode_typed([name, (saved["error"].partition(": ")[2],), {}])
     saved |= {"value": json.loads(text), "worked": True, "types": fields["types"]}
-    stored = workflow.saved[layout.step(point.ref, f"{strand.name}/", "value")]
+    stored = workflow.saved[layout.step(point.ref, f"{branch.name}/", "value")]
     # Keep the version, because the branch's turn refers to it.
     write = point.write("value")._replace(key=stored.key, version=stored.version)
     await point.put([write._replace(value=json.dumps(saved))])
 
 
-async def finish(strand: Strand, started_at: float, *, has_worked: bool) -> None:
-    """Save the outcome of a strand that has entered no checkpoint, and wait for its turn."""
-    workflow = strand.workflow
-    point = workflow.new_checkpoint("branch", f"{strand.name}/", strand, blocks=False)
+async def finish(branch: ForkBranch, started_at: float, *, has_worked: bool) -> None:
+    """Save the outcome of a branch that has entered no checkpoint, and wait for its turn."""
+    workflow = branch.workflow
+    point = workflow.new_checkpoint("branch", f"{branch.name}/", branch, blocks=False)
     workflow.entered[point.name], point.started_at = point.prefix, started_at
 
     async def save() -> None:
-        point.resets = () if strand.error is None else ("value",)
-        point.may_recover = strand.error is not None
+        point.resets = () if branch.error is None else ("value",)
+        point.may_recover = branch.error is not None
         if not point.has("value"):
-            text, fields = _encoded(strand)
+            text, fields = _encoded(branch)
             await point.save_value(point.write("value", text, worked=has_worked, **fields))
 
-    await pass_through(strand, point, save)
+    await pass_through(branch, point, save)
 
 
-def _encoded(strand: Strand) -> tuple[str | None, dict[str, Any]]:
-    error, task = strand.error, strand.workflow.task
+def _encoded(branch: ForkBranch) -> tuple[str | None, dict[str, Any]]:
+    error, task = branch.error, branch.workflow.task
     head = {} if error is None else {"error": short_error(storable_error(error))}
     try:
         if error is None:
-            text, fields = values.encode_typed(strand.value)
+            text, fields = values.encode_typed(branch.value)
         else:
             text, fields = values.encode_error(error, task)
         return layout.check_size(text), head | fields

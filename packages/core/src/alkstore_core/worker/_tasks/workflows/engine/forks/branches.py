@@ -1,4 +1,4 @@
-"""The state of forks and their strands."""
+"""The state of forks and their branches."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ CANCELLED: Final = (
 
 
 class State(enum.Enum):
-    """What a strand is doing."""
+    """What a branch is doing."""
 
     RUNNING = "running its own code, or about to"
     AWAITING = "awaiting something other than a checkpoint, which only `lenient/` allows"
@@ -43,7 +43,7 @@ class State(enum.Enum):
     BEGINNING = "waiting for permission to have an effect"
     LEAVING = "waiting for permission to leave a wait"
     READY = "waiting for its turn"
-    JOINING = "waiting for its own strands"
+    JOINING = "waiting for its own branches"
     REFUSED = "never going to start, because the job's saved values have reached their limit"
     DONE = "ended"
 
@@ -51,7 +51,7 @@ class State(enum.Enum):
 
 
 WORKING: Final = State.CALLING, State.AWAITING
-"""The states in which a strand may spend any time, while the others go on."""
+"""The states in which a branch may spend any time, while the others go on."""
 
 
 class Board:
@@ -61,39 +61,39 @@ class Board:
         self.workflow = workflow = point.workflow
         workflow.replay = workflow.replay or Replay(workflow)
         self.replay: Replay = workflow.replay
-        self.turns: Turns[Strand] = Turns(self.replay, point.name)
+        self.turns: Turns[ForkBranch] = Turns(self.replay, point.name)
         self.store_transaction = asyncio.Lock()
         """Keeps `job.store.transaction` from using up the pool that heartbeats need."""
         self.batcher = Batcher()
         self.changed = asyncio.Event()
         self.changed_at = time.monotonic()
-        """When a strand last changed its state."""
+        """When a branch last changed its state."""
         self.waits = LiveWaits(workflow, self.changed.set)
-        self.inserted: dict[Strand, None] = {}
-        """The strands at a step that a deploy has put before their saved checkpoints.
+        self.inserted: dict[ForkBranch, None] = {}
+        """The branches at a step that a deploy has put before their saved checkpoints.
 
         They keep their turn over that step, so that the saved order still holds.
         """
         self.is_aborted = False
-        """Whether the scheduler has cancelled the strands, and will not wake any."""
+        """Whether the scheduler has cancelled the branches, and will not wake any."""
         self.forks: dict[Fork, None] = {}
         self.races: dict[Fork, None] = {}
         self.to_advance: dict[Fork, None] = {}
-        """The forks that may be able to start a strand, or to end."""
-        self.states: dict[State, dict[Strand, None]] = {state: {} for state in State}
+        """The forks that may be able to start a branch, or to end."""
+        self.states: dict[State, dict[ForkBranch, None]] = {state: {} for state in State}
 
-    def strands(self, *states: State) -> list[Strand]:
-        """Return the strands that are in one of these states."""
-        return [strand for state in states for strand in self.states[state]]
+    def branches(self, *states: State) -> list[ForkBranch]:
+        """Return the branches that are in one of these states."""
+        return [branch for state in states for branch in self.states[state]]
 
     def has(self, *states: State) -> bool:
-        """Return whether a strand is in one of these states."""
+        """Return whether a branch is in one of these states."""
         return any(self.states[state] for state in states)
 
     def extend_timeout(self) -> None:
         """Restart the task's timeout if a wait has ended, except for the running steps."""
         busy = (self.states[state] for state in WORKING)
-        self.waits.extend_timeout(each.resumed_at for strands in busy for each in strands)
+        self.waits.extend_timeout(each.resumed_at for branches in busy for each in branches)
 
 
 class Fork:
@@ -103,40 +103,40 @@ class Fork:
         self, point: Checkpoint, functions: Mapping[str, Callable[[], Any]], limit: int | None
     ) -> None:
         self.point = point
-        self.owner: Strand | None = point.strand
+        self.owner: ForkBranch | None = point.fork_branch
         self.board: Board = self.owner.board if self.owner else Board(point)
         self.functions, self.limit = list(functions.items()), limit or math.inf
         self.context = contextvars.copy_context()
-        self.strands: dict[str, Strand] = {}
-        self.finished: list[Strand] = []
-        """The strands that have returned or raised. The others count against the limit."""
+        self.branches: dict[str, ForkBranch] = {}
+        self.finished: list[ForkBranch] = []
+        """The branches that have returned or raised. The others count against the limit."""
         self.alive = 0
         self.saved = point.get("value")
         self.winner: str | None = self.saved["value"] if self.saved else None
         self.moment: Moment = self.owner.moment if self.owner else Moment(point.started_at)
-        """That of the last strand to finish, at which the next one starts."""
+        """That of the last branch to finish, at which the next one starts."""
 
-    def new_strand(self, key: str) -> Strand:
-        """Create the strand for one of its functions."""
-        return Strand(self, key)
+    def new_branch(self, key: str) -> ForkBranch:
+        """Create the branch for one of its functions."""
+        return ForkBranch(self, key)
 
     def is_undecided(self) -> bool:
         """Return whether this is a race without a winner."""
         return self.point.kind == "race" and self.winner is None
 
     def has_room_for(self, key: str) -> bool:
-        """Return whether a strand is within the limit, which a redriven fork can exceed."""
+        """Return whether a branch is within the limit, which a redriven fork can exceed."""
         if self.alive <= self.limit:
             return True
-        alive = (each.key for each in self.strands.values() if each.state is not State.DONE)
+        alive = (each.key for each in self.branches.values() if each.state is not State.DONE)
         return key in itertools.islice(alive, int(self.limit))
 
     def has_winner_ended(self) -> bool:
         """Return whether this is a race whose winner has ended in this run."""
-        return self.winner in self.strands and self.strands[self.winner].state is State.DONE
+        return self.winner in self.branches and self.branches[self.winner].state is State.DONE
 
 
-class Strand:
+class ForkBranch:
     """One branch of a `Fork`: an asyncio task that is at one checkpoint at a time."""
 
     runner: asyncio.Task[None]
@@ -162,13 +162,13 @@ class Strand:
         self.has_waited: bool = bool(owner and owner.has_waited)
         """Whether it has waited in this run, and so has nothing left to catch up on."""
         self.failures: list[Checkpoint] = []
-        """What a redrive resumes, unless the strand goes on to another checkpoint."""
+        """What a redrive resumes, unless the branch goes on to another checkpoint."""
         self.state = State.RUNNING
         self.become(State.RUNNING)
         self.resume_at(fork.moment)
 
     def resume_at(self, moment: Moment) -> None:
-        """Set the strand's clock, which runs on from now."""
+        """Set the branch's clock, which runs on from now."""
         self.moment = moment
         self.resumed_at, self._resumed_in_real_time = self.point.store.mark(), time.monotonic()
 
@@ -240,7 +240,7 @@ class Strand:
         return all(fork.has_room_for(key) for fork, key in self.path.items())
 
     def is_alone(self) -> bool:
-        """Return whether no other strand is calling a step's function."""
+        """Return whether no other branch is calling a step's function."""
         return len(self.board.states[State.CALLING]) == 1
 
     async def confirm_call(self) -> None:
@@ -262,7 +262,7 @@ class Strand:
         board.changed.set()
 
     async def block(self, state: State) -> None:
-        """Wait until the scheduler calls `wake`, and unwind if it has stopped the strand."""
+        """Wait until the scheduler calls `wake`, and unwind if it has stopped the branch."""
         if self.board.is_aborted:
             self.stop()
         self._woken = asyncio.get_running_loop().create_future()
@@ -278,6 +278,6 @@ class Strand:
             self.become(state)
 
     def stop(self) -> NoReturn:
-        """Unwind the strand. Catching the exception does not let it enter a checkpoint."""
+        """Unwind the branch. Catching the exception does not let it enter a checkpoint."""
         self.is_stopped = True
         raise Suspended from None

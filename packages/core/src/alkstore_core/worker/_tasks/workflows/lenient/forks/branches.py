@@ -1,11 +1,11 @@
-"""Forks whose strands may await anything, and so may run in an order that is not saved."""
+"""Forks whose branches may await anything, and so may run in an order that is not saved."""
 
 from __future__ import annotations
 
 import zlib
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, State, Strand
+from alkstore_core.worker._tasks.workflows.engine.forks.branches import Fork, ForkBranch, State
 from alkstore_core.worker._tasks.workflows.lenient.branches import Branch
 from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
 from alkstore_core.worker._tasks.workflows.lenient.forks.moves import check_move
@@ -22,7 +22,7 @@ class LenientFork(Fork):
     """A fork of an `App.task`."""
 
     point: LenientCheckpoint
-    owner: LenientStrand | None
+    owner: LenientForkBranch | None
 
     def __init__(
         self,
@@ -38,12 +38,12 @@ class LenientFork(Fork):
         """A checksum of the order of the turns inside it; see `LenientState.order`."""
         self.whole = WholeBranches(self)
 
-    def new_strand(self, key: str) -> Strand:
-        return LenientStrand(self, key)
+    def new_branch(self, key: str) -> ForkBranch:
+        return LenientForkBranch(self, key)
 
 
-class LenientStrand(Strand, Branch):
-    """A strand of an `App.task`. As a `Branch`, it knows the asyncio timeouts that it is in."""
+class LenientForkBranch(ForkBranch, Branch):
+    """A branch of an `App.task`. As a `Branch`, it knows the asyncio timeouts that it is in."""
 
     fork: LenientFork
     workflow: LenientState
@@ -52,7 +52,7 @@ class LenientStrand(Strand, Branch):
 
     def __init__(self, fork: LenientFork, key: str) -> None:
         Branch.__init__(self, None, fork.point.branch)
-        Strand.__init__(self, fork, key)
+        ForkBranch.__init__(self, fork, key)
         self.order: int = (fork.owner or self.workflow).order
 
     def new_checkpoint(self, kind: str, name: str, *, blocks: bool) -> LenientCheckpoint:
@@ -69,7 +69,7 @@ class LenientStrand(Strand, Branch):
 
     def is_working(self) -> bool:
         if self.state is State.AWAITING:
-            # Wait for a strand that awaits something on the way to a saved checkpoint.
+            # Wait for a branch that awaits something on the way to a saved checkpoint.
             return not (self.workflow.is_patient and self.is_behind())
         return super().is_working()
 
@@ -87,7 +87,7 @@ class LenientStrand(Strand, Branch):
 
     async def take_turn(self, token: str) -> None:
         await super().take_turn(token)
-        strand: LenientStrand | None = self
-        while strand is not None:
-            strand.fork.order = zlib.crc32(token.encode(), strand.fork.order)
-            strand = strand.fork.owner
+        branch: LenientForkBranch | None = self
+        while branch is not None:
+            branch.fork.order = zlib.crc32(token.encode(), branch.fork.order)
+            branch = branch.fork.owner
