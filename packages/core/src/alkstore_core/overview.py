@@ -186,9 +186,6 @@ async def stream_overview(store: Store, name: str) -> StreamOverview:
 
 async def _stream(store: Store, name: str, locks: Sequence[LockInfo] | None) -> StreamOverview:
     stream = store.stream(name)
-    # Read consumers first, so that a concurrent publish cannot make a lag negative.
-    positions = await stream.consumers()
-    bounds = await stream.bounds()
-    details = await read_details(store, positions, bounds, locks)
+    bounds, details = await read_details(store, stream, await stream.consumers(), locks)
     consumers = (ConsumerOverview(name=c.name, offset=c.offset, lag=c.lag) for c in details)
     return StreamOverview(name=name, bounds=bounds, consumers=tuple(consumers), details=details)

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from alkstore_core._state.consumers import Pause, Report
     from alkstore_core.spi import Session
     from alkstore_core.store import Store
+    from alkstore_core.streams import StreamHandle
     from alkstore_core.values import ConsumerPosition, LockInfo, StreamBounds
 
 ConsumerState = Literal["running", "failing", "stopped", "paused", "offline", "unknown"]
@@ -83,15 +84,22 @@ async def read_locks(store: Store) -> Sequence[LockInfo] | None:
 
 async def read_details(
     store: Store,
+    stream: StreamHandle,
     positions: Sequence[ConsumerPosition],
-    bounds: StreamBounds,
     locks: Sequence[LockInfo] | None,
-) -> tuple[ConsumerDetails, ...]:
-    """Describe some consumers of one stream. Read `bounds` after `positions`."""
+) -> tuple[StreamBounds, tuple[ConsumerDetails, ...]]:
+    """Return a stream's bounds, and describe the consumers in `positions`."""
     records, held = OptionalRecords(store), {lock.name: lock for lock in locks or ()}
     names = [ConsumerKeys(each.stream, each.consumer) for each in positions]
     wanted = [key for keys in names for key in (keys.report, keys.control)]
     stored = {} if locks is None else {each.key: each async for each in records.get_many(wanted)}
+    if stored:
+        # A consumer saves its offset before it reports a pause or a stop. It may have done both
+        # since `positions` was read, and operators rely on the offset at which it stands.
+        latest = {each.consumer: each for each in await stream.consumers()}
+        positions = [latest.get(each.consumer, each) for each in positions]
+    # Read the bounds last, so that a concurrent publish cannot make a lag negative.
+    bounds = await stream.bounds()
     found, session = [], records.reader()
     lags = await _lags(session, positions, bounds)
     for position, keys in zip(positions, names, strict=True):
@@ -124,7 +132,7 @@ async def read_details(
                 and await is_past_the_end(session, offset),
             )
         )
-    return tuple(found)
+    return bounds, tuple(found)
 
 
 def _state(

@@ -53,7 +53,8 @@ class FleetStreams(FleetAccess):
         locks, found = await read_locks(self._store), list["ConsumerDetails"]()
         for handle in map(self._store.stream, names):
             if positions := await handle.consumers():
-                found += await read_details(self._store, positions, await handle.bounds(), locks)
+                _, details = await read_details(self._store, handle, positions, locks)
+                found += details
         return found
 
     async def pause_consumer(self, stream: str, consumer: str) -> bool:

@@ -8,11 +8,12 @@ import pytest
 from consumer_desk import LEASE, sleeps_until, wait_out
 from waiting import until
 
-from alkstore_core import DatabaseError, InvalidArgument, NotSupported
+from alkstore_core import DatabaseError, InvalidArgument, NotSupported, StreamHandle
 from alkstore_core._state.consumers import ConsumerKeys
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import ConsumerMove, StreamTrim
 from alkstore_core.fleet._actions import consumers as consumer_actions
+from alkstore_core.overview import stream_overview
 from alkstore_core.spi import Session
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import App, Fail, Retry
@@ -94,6 +95,34 @@ async def test_a_pause_takes_effect_after_the_current_event(desk, fleet):
         assert await fleet.resume_consumer(*NAMES)
         await desk.has_handled(1, 2)
         assert not await fleet.resume_consumer(*NAMES)
+
+
+@in_memory
+@pytest.mark.parametrize("reader", ["fleet", "overview"])
+async def test_a_paused_consumer_is_shown_with_its_last_offset(desk, fleet, reader, monkeypatch):
+    """A pause takes effect while the consumer's details are being read. They then have the offset
+    at which it has paused, and not the earlier one.
+    """
+    first, _ = await desk.publish(1, 2)
+    desk.gates[1] = asyncio.Event()
+    list_consumers = StreamHandle.consumers
+
+    async def pause_after_reading(stream):
+        monkeypatch.setattr(StreamHandle, "consumers", list_consumers)
+        positions = await list_consumers(stream)
+        desk.gates[1].set()
+        await desk.reaches(state="paused")
+        return positions
+
+    async with desk.running():
+        await until(lambda: desk.tried)
+        await fleet.pause_consumer(*NAMES)
+        monkeypatch.setattr(StreamHandle, "consumers", pause_after_reading)
+        if reader == "fleet":
+            found = await desk.details()
+        else:
+            (found,) = (await stream_overview(desk.store, "orders")).details
+    assert ("paused", first, 1) == (found.state, found.offset, found.lag)
 
 
 @in_memory
