@@ -43,7 +43,7 @@ BUGS = [
     # A job gives up its turn while its thread runs, or keeps it without a limit.
     ("exclusion", _CALLS, 1, _WAIT, "run.cause is Cause.TIMEOUT", "False"),
     ("exclusion", _CALLS, 5, _WAIT, "or is_cancelled", ""),
-    ("claim turn", _CALLS, 11, _WAIT, "self._mark() < end", "True"),
+    ("claim turn", _CALLS, 11, _WAIT, "self._store.mark() < deadline", "True"),
     # A committed offset is not final: ever, or in an outage. Or one that was rolled back is.
     ("final save", _SAVES, 6, note_save, "if in_tx", "if False"),
     (

@@ -13,6 +13,7 @@ from alkstore_core.worker._loop.jobs.slots import JobBudget
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from alkstore_core.store import Store
     from alkstore_core.worker._loop.jobs.completer import Completer
     from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
     from alkstore_core.worker._loop.jobs.intake import Intake
@@ -25,7 +26,7 @@ if TYPE_CHECKING:
 class Dispatcher:
     """Fills a worker's slots with newly claimed or prefetched jobs.
 
-    `mark`, `wake` and `fail` are those of `Attempts`.
+    `wake` wakes the worker's loop, and `fail` is called with an error that must end the worker.
     """
 
     def __init__(
@@ -36,16 +37,16 @@ class Dispatcher:
         heartbeat: Heartbeat,
         activity: Activity,
         *,
-        mark: Callable[[], float],
+        store: Store,
         wake: Callable[[], None],
         fail: Callable[[BaseException], None],
     ) -> None:
         self._intake, self._prefetch, self._slots = intake, intake.prefetch, slots
         self._completer, self._heartbeat, self._activity = completer, heartbeat, activity
-        self._mark, self._wake, self._fail = mark, wake, fail
+        self._store, self._wake, self._fail = store, wake, fail
         self._prefetched = intake.prefetched
         self._will_fill = self._is_claiming = self.stopping = False
-        self.attempts = Attempts(mark, slots, completer, activity, self.slot_freed, fail)
+        self.attempts = Attempts(store, slots, completer, activity, self.slot_freed, fail)
         self.budget = JobBudget()
         self.seat: Seat | None = None
         self.context = contextvars.Context()
@@ -74,7 +75,7 @@ class Dispatcher:
         try:
             if count := self.wanted_ahead():
                 self._is_claiming = True
-                has_claimed = await self._intake.claim_ahead(count, self._mark())
+                has_claimed = await self._intake.claim_ahead(count, self._store.mark())
                 self._is_claiming = False
                 self.slot_freed()
                 if has_claimed:
@@ -128,7 +129,7 @@ class Dispatcher:
         if (seat := self.seat) is not None:
             seat.begin_claim()
         try:
-            runs = await self._intake.claim(self.budget.left, self._mark())
+            runs = await self._intake.claim(self.budget.left, self._store.mark())
             admission = self._prefetched.admission
             if checked := admission.to_check(runs):
                 if len(checked) < len(runs):
