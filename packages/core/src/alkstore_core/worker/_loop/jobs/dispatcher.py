@@ -13,6 +13,7 @@ from alkstore_core.worker._loop.jobs.slots import JobBudget
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from alkstore_core._process.timers import Alarm
     from alkstore_core.store import Store
     from alkstore_core.worker._loop.jobs.completer import Completer
     from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
 class Dispatcher:
     """Fills a worker's slots with newly claimed or prefetched jobs.
 
-    `wake` wakes the worker's loop, and `fail` is called with an error that must end the worker.
+    `alarm` wakes the worker's loop, and `fail` is called with an error that must end the worker.
     """
 
     def __init__(
@@ -38,12 +39,12 @@ class Dispatcher:
         activity: Activity,
         *,
         store: Store,
-        wake: Callable[[], None],
+        alarm: Alarm,
         fail: Callable[[BaseException], None],
     ) -> None:
         self._intake, self._prefetch, self._slots = intake, intake.prefetch, slots
         self._completer, self._heartbeat, self._activity = completer, heartbeat, activity
-        self._store, self._wake, self._fail = store, wake, fail
+        self._store, self._alarm, self._fail = store, alarm, fail
         self._prefetched = intake.prefetched
         self._will_fill = self._is_claiming = self.stopping = False
         self.attempts = Attempts(store, slots, completer, activity, self.slot_freed, fail)
@@ -103,14 +104,14 @@ class Dispatcher:
             # Wait for the other handlers that end in this iteration of the event loop.
             self._will_fill = True
             asyncio.get_running_loop().call_soon(self.fill)
-        self._wake()
+        self._alarm.ring()
 
     def fill(self) -> bool:
         """Start prefetched jobs in the free slots. Return whether there were any."""
         self._will_fill = False
         keep = 0 if self._is_claiming else self._prefetch.slots_to_keep
         if keep and self._intake.wanted_ahead(self.budget.left):
-            self._wake()
+            self._alarm.ring()
         else:
             keep = 0
         return self._start_prefetched(self._slots.free - keep)
@@ -120,7 +121,7 @@ class Dispatcher:
             # The caller has the context variables of a job that has ended, or of another shard.
             self.context.run(self._start, runs)
             self._prefetched.admission.started(runs)
-            self._wake()
+            self._alarm.ring()
         if self.seat is None:
             self._prefetch.filled()
         return bool(runs)

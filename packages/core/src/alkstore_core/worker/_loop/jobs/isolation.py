@@ -22,6 +22,7 @@ from alkstore_core.worker._loop.jobs.suspects import is_suspect, was_interrupted
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Sequence
 
+    from alkstore_core._process.timers import Alarm
     from alkstore_core.jobs import JobHandle
     from alkstore_core.worker._loop.state import Route, Run
 
@@ -84,7 +85,7 @@ class _Line:
 
     def _wake_all(self) -> None:
         for member in self.members:
-            member.wake()
+            member.alarm.ring()
 
 
 _lines: dict[asyncio.AbstractEventLoop, _Line] = {}
@@ -95,13 +96,13 @@ class Isolation:
 
     Args:
         claims: Returns the claims that the worker would lose in a crash.
-        wake: Makes the worker check again what it may claim.
+        alarm: Wakes the worker's loop, which then checks again what it may claim.
 
     """
 
-    def __init__(self, claims: Callable[[], list[JobHandle]], wake: Callable[[], None]) -> None:
+    def __init__(self, claims: Callable[[], list[JobHandle]], alarm: Alarm) -> None:
         self.claims = claims
-        self.wake = wake
+        self.alarm = alarm
         self.not_claiming = asyncio.Event()
         self.not_claiming.set()
         self.is_starting = False
@@ -186,7 +187,7 @@ class Isolation:
     def progressed(self) -> None:
         """Wake the worker that is next to run a suspected job. It may be waiting for our jobs."""
         if (first := next(iter(self._line.routes.values()), self)) is not self:
-            first.wake()
+            first.alarm.ring()
 
     def suspects(self, runs: Sequence[Run]) -> list[Run]:
         """Return the claimed jobs that may have crashed a process, and so must run alone."""

@@ -20,8 +20,7 @@ from alkstore_core.support.peers import PeerSignals
 from alkstore_core.worker._loop.jobs.rotation import HELLO_S, Kind, Message, Rotation
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
+    from alkstore_core._process.timers import Alarm
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.worker._loop.jobs.intake import Intake
     from alkstore_core.worker._loop.state import Route
@@ -62,17 +61,15 @@ class Standby:
             worker always responds at once.
         intake: Claims from the queues that this object passes to it.
         kind: Only workers of the same kind and with the same queues take turns.
-        ring: Makes the worker's loop call `step`.
+        alarm: Wakes the worker's loop, which then calls `step`.
 
     """
 
-    def __init__(
-        self, runtime: Runtime, intake: Intake, kind: str, ring: Callable[[], None]
-    ) -> None:
+    def __init__(self, runtime: Runtime, intake: Intake, kind: str, alarm: Alarm) -> None:
         self._runtime = runtime
         self._intake = intake
         self._kind = kind
-        self._ring = ring
+        self._alarm = alarm
         self._rotation = Rotation()
         self._signals: PeerSignals | None = None
         self._group = ""
@@ -186,7 +183,7 @@ class Standby:
             self._tell_store()
         self._set_timer()
         if self._rounds is not None:
-            self._ring()
+            self._alarm.ring()
 
     def _tell_store(self) -> None:
         wakes, rank = self._runtime.queue_wakes, self._rotation.rank
@@ -244,7 +241,7 @@ class Standby:
     def _owe(self) -> None:
         if self._rounds is None and self._rotation.is_crowded:
             self._rounds = 0
-            self._ring()
+            self._alarm.ring()
 
     def _cancel_report(self) -> None:
         if self._busy_timer is not None:
@@ -253,7 +250,7 @@ class Standby:
 
     def _become_overdue(self) -> None:
         self._overdue = True
-        self._ring()
+        self._alarm.ring()
 
     def _release(self) -> None:
         while self._deferred:
