@@ -19,7 +19,7 @@ from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._connection.poolers import holds
-from alkstore_postgres._notify.probe import DeafError, Probe, UnsentError
+from alkstore_postgres._notify.probe import NotificationMissedError, Probe, UnsentError
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -266,7 +266,7 @@ class Listener:
     def _fail(self, error: Exception) -> None:
         """Start polling if this is the first failure, and set the time of the next attempt."""
         text = f"cannot listen to the {self._describe}: {reason(error) or type(error).__name__}"
-        pooled = isinstance(error, DeafError) and error.is_pooler
+        pooled = isinstance(error, NotificationMissedError) and error.is_pooler
         if pooled:  # This is how the pooler works, so there is no end to wait for.
             level = logging.INFO if self._expects_pooler else logging.WARNING
             _log.log(logging.DEBUG if self._failures else level, "%s; polling instead", text)

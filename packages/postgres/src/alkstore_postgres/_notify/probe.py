@@ -34,7 +34,7 @@ UNLISTEN_TRIES: Final = 100
 """How many times to ask a pooler for the session that ran LISTEN."""
 
 
-class DeafError(Exception):
+class NotificationMissedError(Exception):
     """Notifications do not reach the connection. With `is_pooler`, they probably never will."""
 
     def __init__(self, *, is_pooler: bool) -> None:
@@ -70,7 +70,7 @@ class Probe:
         is_pooler = is_new and not is_direct
         async with asyncio.timeout(self._timeout):
             if is_pooler and await self._is_visibly_shared():
-                raise DeafError(is_pooler=True)
+                raise NotificationMissedError(is_pooler=True)
             await self._connection.add_listener(self._channel, lambda *_: self._arrived.set())
         try:
             await self.check(is_pooler=is_pooler)
@@ -114,7 +114,7 @@ class Probe:
             async with asyncio.timeout(min(ARRIVAL_TIMEOUT, self._timeout)):
                 await self._arrived.wait()
         if not self._arrived.is_set():
-            raise DeafError(is_pooler=is_pooler)
+            raise NotificationMissedError(is_pooler=is_pooler)
 
     async def _is_visibly_shared(self) -> bool:
         """Return whether the backend changes or also serves the pool, which spares it a LISTEN."""

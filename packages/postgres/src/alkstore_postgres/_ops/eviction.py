@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger(__name__)
 
-_marked = (
+_is_marker_lock = (
     *advisory_locks,
     pg_locks.c.objsubid == literal_column("1"),
     cast(pg_locks.c.classid, BigInteger) == bindparam("high", type_=BigInteger),
@@ -64,15 +64,15 @@ _may_terminate = (
     .where(_sessions.c.pid == pg_locks.c.pid)
 )
 
-LEFT_OPEN = select(pg_locks.c.pid, _may_terminate.scalar_subquery()).where(*_marked)
+LEFT_OPEN = select(pg_locks.c.pid, _may_terminate.scalar_subquery()).where(*_is_marker_lock)
 
 # Checks the advisory lock again, because the backend may have begun another transaction by now.
 TERMINATE = select(func.pg_terminate_backend(pg_locks.c.pid)).where(
-    *_marked, pg_locks.c.pid == bindparam("pid", type_=BigInteger)
+    *_is_marker_lock, pg_locks.c.pid == bindparam("pid", type_=BigInteger)
 )
 
 
-def mark_sql(lease: LeaseId) -> str:
+def marker_lock_sql(lease: LeaseId) -> str:
     """Return SQL that takes a shared advisory lock whose key is derived from `lease`.
 
     It is sent along with BEGIN, so that `evict` can find the transaction if the lease expires.
@@ -83,10 +83,10 @@ def mark_sql(lease: LeaseId) -> str:
 def evict(lease: LeaseId) -> Op[None]:
     """Terminate the backends that have a transaction open under an expired lease."""
     high, low = divmod(_key(lease), 2**32)
-    mark = {"high": high, "low": low}
-    for pid, permitted in (yield LEFT_OPEN, mark).rows:
+    marker_key = {"high": high, "low": low}
+    for pid, permitted in (yield LEFT_OPEN, marker_key).rows:
         if permitted:
-            yield TERMINATE, {**mark, "pid": pid}
+            yield TERMINATE, {**marker_key, "pid": pid}
         _log.warning(
             "the lease of %r on lock %r expired with a transaction open in backend %s: %s",
             *(lease.owner, lease.name, pid),
