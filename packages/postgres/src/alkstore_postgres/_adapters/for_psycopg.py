@@ -35,7 +35,8 @@ _OIDS: Final = [_defaults.types[name].oid for name in ("int4", "int8", "text", "
 _LOADERS: Final = [(oid, _defaults.get_loader(oid, Format.TEXT)) for oid in _OIDS]
 _DUMPERS: Final = [(cls, _defaults.get_dumper(cls, PyFormat.AUTO)) for cls in (int, str, bytes)]
 
-# Another task may share the connection. If it has just written, fail instead of undoing that.
+# Another task may share the connection. If that task has just written, the division by zero raises
+# an error, so that the write is not rolled back silently.
 _ROLLBACK_IF_EMPTY: Final = "SELECT 1 / (pg_current_xact_id_if_assigned() IS NULL)::int; ROLLBACK"
 
 
@@ -74,7 +75,7 @@ class _Psycopg(PostgresAdapter):
         return await super().prepare(mode, op)
 
     def commits_alone(self, op: Callable[..., Op[Any]]) -> bool:
-        # It reads no rows, so it is correct at any isolation level.
+        # This insert reads no rows, so it is correct at any isolation level.
         return op is insert_as_json and not self._in_pipeline()
 
     async def has_rolled_back(self, error: Exception) -> bool:
@@ -82,7 +83,8 @@ class _Psycopg(PostgresAdapter):
             # With libpq before 17, psycopg may send DEALLOCATE after the statement has committed.
             return False
         if isinstance(error, (psycopg.errors.QueryCanceled, psycopg.errors.LockNotAvailable)):
-            # Only a session that listens can be cancelled after its commit; see `driver.py`.
+            # A statement can be cancelled after its commit only in a session that has run LISTEN;
+            # see `_cancelled_before_commit` in `_connection/driver.py`.
             with contextlib.suppress(psycopg.Error):
                 if await first_row(self, "SELECT pg_listening_channels()") is None:
                     return True

@@ -46,7 +46,7 @@ the calls, each of which needs about 20 µs in this process and 10 µs in the se
 """
 
 QUICK_COMMIT_S: Final = 0.002
-"""A server is quick if it has ever received, committed and answered a write in this time."""
+"""The server counts as quick once any write, including its commit, has taken less than this."""
 
 _TIMEOUTS: Final = (TimeoutError, asyncpg.QueryCanceledError, asyncpg.LockNotAvailableError)
 
@@ -74,9 +74,10 @@ class Batching(NamedTuple):
     """
 
     holds_slot: bool = False
-    """Whether each caller occupies a worker's slot, so that `LANES` applies only to a quick server.
+    """Whether each caller occupies a worker's slot while it waits.
 
-    On any other, waiting for an earlier statement costs the slots more than a larger batch saves.
+    If so, the limit `LANES` applies only to a quick server (see `QUICK_COMMIT_S`). On a slower one,
+    keeping slots idle until an earlier statement ends costs more than a larger batch saves.
     """
 
 

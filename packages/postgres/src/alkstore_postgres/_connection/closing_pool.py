@@ -29,7 +29,8 @@ async def open_for_pool(connect: Connect) -> asyncpg.Connection:
 class ClosingPool(AsyncAdaptedQueuePool):
     """Closes the connections that a failed checkout has opened."""
 
-    # SQLAlchemy names a pool's logger after its class. Stay under its logger, which is quiet.
+    # SQLAlchemy names a pool's logger after the class's module. Keep SQLAlchemy's module name,
+    # because its loggers are quiet by default.
     __module__ = AsyncAdaptedQueuePool.__module__
 
     def connect(self) -> PoolProxiedConnection:

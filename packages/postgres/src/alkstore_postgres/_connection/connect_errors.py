@@ -45,7 +45,8 @@ def explaining_errors(parameters: Parameters) -> Generator[None]:
             ) from error
         raise
     except (ssl.SSLError, ConnectionResetError, asyncpg.PostgresConnectionError) as error:
-        # Older versions omit ALPN. Postgres requires it, but a TLS proxy may not, so they may try.
+        # Before 0.32, asyncpg omits ALPN, which Postgres requires for direct TLS. A TLS proxy may
+        # not require it, so the version is reported only after the connection has failed.
         settings = inherited_settings(parameters.query) | parameters.query
         is_old = asyncpg.__version__.startswith(("0.30.", "0.31."))
         if is_old and settings.get("sslnegotiation") == "direct":

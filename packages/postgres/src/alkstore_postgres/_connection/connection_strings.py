@@ -19,7 +19,7 @@ _SETTING: Final = re.compile(
 )
 _ESCAPE: Final = re.compile(r"\\(.?)", re.DOTALL)
 
-# libpq's keywords, apart from the security parameters, and the store's options.
+# The store's own options, and those of libpq's keywords that are not about security.
 _KEYWORDS: Final = frozenset(
     {"host", "hostaddr", "port", "dbname", "user", "password", "passfile", "service", "krbsrvname"}
     | {"application_name", "fallback_application_name", "client_encoding", "options"}
@@ -41,7 +41,7 @@ def as_url(target: str) -> str:
         return target
     settings = _parse(target)
     name = quote(settings.pop("dbname", ""), safe="")
-    # After a lone slash, asyncpg would ignore PGDATABASE and the service's database.
+    # If the path were just "/", asyncpg would ignore PGDATABASE and the service's database.
     path = f"/{name}" if name else ""
     return f"postgresql://{path}?{urlencode(settings, quote_via=quote)}"
 

@@ -24,7 +24,7 @@ _CLIENT_FILES: Final = ("postgresql.crt", "postgresql.key")
 _ROOT_FILES: Final = ("root.crt", "root.crl")
 
 _find: Final[Any] = getattr(connect_utils, "_dot_postgresql_path", None)
-"""If a release of asyncpg lacks this function, no file is skipped."""
+"""asyncpg's private lookup of the default files. If it is `None`, no file is skipped."""
 _skipped: Final[ContextVar[tuple[str, ...]]] = ContextVar("skipped_certificates", default=())
 
 

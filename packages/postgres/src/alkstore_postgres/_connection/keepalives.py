@@ -23,15 +23,15 @@ if TYPE_CHECKING:
 
 CHECK_SECONDS: Final = 5.0
 
-# Of Linux's `struct tcp_info`: `tcpi_retransmits`, `tcpi_probes` and `tcpi_last_ack_recv`.
+# The fields `tcpi_retransmits`, `tcpi_probes` and `tcpi_last_ack_recv` of Linux's `tcp_info`.
 _TCP_INFO: Final = struct.Struct("=2xBB52xI")
 
 _UNANSWERED: Final = 3
-"""Fewer unanswered packets in a row may be ordinary packet loss."""
+"""The server counts as silent after this many unanswered packets. Fewer may be ordinary loss."""
 
 
 def set_socket_options(raw: asyncpg.Connection, options: Iterable[tuple[int, int, int]]) -> None:
-    """Call `setsockopt` with each option if this is a TCP connection, and begin to watch it."""
+    """Apply socket options to a TCP connection, and start checking it for a silent server."""
     if (sock := _socket_of(raw)) is not None:
         for option in options:
             # A platform may define an option without supporting it.
@@ -48,7 +48,7 @@ def has_keepalives(raw: asyncpg.Connection) -> bool:
 
 
 def silent_seconds(raw: asyncpg.Connection) -> float:
-    """Return the time since the server's last answer if it is known to ignore packets, or 0."""
+    """Return the seconds since the server's last ACK if it has stopped answering, or else 0."""
     if LINUX and (sock := _socket_of(raw)) is not None:
         with contextlib.suppress(OSError, struct.error):
             info = sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _TCP_INFO.size)
@@ -58,7 +58,10 @@ def silent_seconds(raw: asyncpg.Connection) -> float:
 
 
 def _silence_limit(sock: socket.socket) -> int | None:
-    """Return when keepalives would give up, unless they are off or the user has set a timeout."""
+    """Return the seconds of silence after which keepalives would close the connection.
+
+    Return `None` if keepalives are off, the user has set `TCP_USER_TIMEOUT`, or this is not Linux.
+    """
     if LINUX:
         names = socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT
         with contextlib.suppress(OSError):

@@ -33,7 +33,7 @@ class Lease:
         put: Callable[[Lease], None] | None = None,
         guard: OverflowGuard | None = None,
     ) -> None:
-        """Wrap a pooled connection. If the pool is the store's own, `put` returns it there."""
+        """Wrap a pooled connection. `put` is `OwnPool.put` if the pool is the store's own."""
         self._fairy = fairy
         self._put = put
         self._guard = guard
@@ -41,7 +41,7 @@ class Lease:
             guard.taken(self)
         self.raw: asyncpg.Connection = fairy.driver_connection
         self.bare: bool = False
-        """Whether a statement without BEGIN runs at READ COMMITTED, on an unshared session."""
+        """Whether statements need no BEGIN: the session is unshared and uses READ COMMITTED."""
 
     @property
     def info(self) -> dict[str, Any]:

@@ -32,13 +32,16 @@ LOCK_TIMEOUT_MS: Final[ContextVar[int | None]] = ContextVar("alkstore_lock_timeo
 """The `lock_timeout` for the current call's transaction, or `None` to leave it as it is."""
 
 FIRST_WAIT_S: Final = 0.1
-"""How long the first try waits. It is enough for the commit of a concurrent call."""
+"""The lock timeout of the first try, which is long enough for a concurrent call to commit."""
 
 LATER_WAIT_S: Final = 0.005
 MAX_PAUSE_S: Final = 1.0
 
 DIRECT_TURN_S: Final = 1.0
-"""A write's first turn on a direct connection. Each of its further turns is twice as long."""
+"""How long a blocked write first waits in the database on a direct connection.
+
+The time doubles after each such wait that times out.
+"""
 
 FIRST_RATION_S: Final = 0.25
 LONGEST_RATION_S: Final = 2.0
@@ -67,34 +70,34 @@ class _BlockedError(Exception):
 
 
 class _Turns:
-    """Rations the waits in the database where no connection can be spared for long.
+    """Limits lock waits in the database when no connection can be spared for long.
 
-    That is so behind a pooler, whose connections many processes share, in a pool of one, and while
-    transactions hold the pool. After a wait in vain, the next is longer, so that it outlasts a
-    queue of short transactions.
+    That is the case behind a pooler, whose connections many processes share, in a pool of one
+    connection, and while transactions hold the whole pool. After a wait times out, the next one is
+    longer, so that it can outlast a queue of short transactions.
     """
 
     def __init__(self, pool_timeout: float) -> None:
         self.length = FIRST_RATION_S
         self.next_at = -math.inf
         self.have_succeeded = False
-        """Whether the latest wait got its lock, so that several writes may now wait at once."""
+        """Whether the latest wait got its lock. If so, several writes may wait at once."""
         self._longest = max(min(LONGEST_RATION_S, pool_timeout / 4), FIRST_RATION_S)
 
     def failed(self, length: float, now: float) -> None:
-        """Leave the connection to others for four times as long as a write has waited in vain."""
+        """Record that a wait of `length` seconds timed out, and pause for four times as long."""
         self.length = min(2 * length, self._longest)
         self.next_at = now + 4 * length
         self.have_succeeded = False
 
 
 class LockWaits:
-    """Repeats the writes that are blocked by a lock.
+    """Retries the writes that are blocked by a lock.
 
-    Blocked writes form a line. Those at its front wait in the database, where they keep their place
-    among other transactions that keep taking the lock. The others only try briefly now and then,
-    because they may need another lock, which is free by now. For the same reason, a write that has
-    waited in vain goes to the back.
+    Blocked writes form a queue in this process. The first few wait in the database, so that they
+    keep their place in the lock's own queue while other transactions keep taking the lock. The rest
+    retry at intervals with a very short timeout, because they may need a different lock that is
+    free by now. For the same reason, a write whose wait times out moves to the back of the queue.
     """
 
     def __init__(
@@ -104,9 +107,11 @@ class LockWaits:
         lock_timeout: Callable[[], Awaitable[float]],
         can_spare: Callable[[], bool],
     ) -> None:
-        """`pool` is that of the application's engine, if the store uses it.
+        """Configure the retries. `pool` is the application's pool, if the store uses one.
 
-        `lock_timeout` runs `read_lock_timeout`. That or `statement_timeout` limits a write.
+        `lock_timeout` runs `read_lock_timeout`. A write fails after that time or after
+        `statement_timeout`, whichever is shorter. `can_spare` returns whether a write may keep a
+        connection for a long wait.
         """
         self._opts = opts
         self._lock_timeout = lock_timeout
@@ -180,7 +185,7 @@ class LockWaits:
         return self._turns.length if is_at_front and is_due else None
 
     async def _try(self, write: Callable[[], Awaitable[T]], seconds: float) -> T:
-        """Call `write`. Raise `_BlockedError` if it waits this long for a lock, to no effect."""
+        """Call `write` with a lock timeout. Raise `_BlockedError` if the timeout rolls it back."""
         token = LOCK_TIMEOUT_MS.set(max(math.ceil(seconds * 1000), 1))
         began = time.monotonic()
         try:

@@ -1,8 +1,8 @@
-"""Open connections that leave nothing on a server session that may be shared.
+"""Open connections without leaving state on a server session that a pooler may share.
 
 A pooler in transaction mode passes a session on to the application's other clients, and no test can
-rule one out. So a connection gets session settings, session locks and named statements only if it
-is proved to be direct.
+reliably tell which mode a pooler uses. So a connection gets session settings, session locks and
+named statements only if it is proved to be *direct*, which means that it bypasses any pooler.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     Connect = Callable[[], Awaitable[asyncpg.Connection]]
 
-_log = logging.getLogger("alkstore_postgres._engine")  # The name that releases have used.
+_log = logging.getLogger("alkstore_postgres._engine")  # Keeps its released name.
 
 # A proxy may accept startup parameters and ignore them.
 _APPLIED: Final = "current_setting('plan_cache_mode') = 'force_generic_plan'"
@@ -43,12 +43,12 @@ async def is_direct(connection: asyncpg.Connection, also: str = "true", **option
 
 
 class Connector:
-    """Connects with session settings until it meets a pooler, and from then on without them."""
+    """Connects with session settings until it detects a pooler, and from then on without them."""
 
     def __init__(
         self, url: str, timeout: float, name: str | None, settings: Mapping[str, str] | None
     ) -> None:
-        """Parse the URL. `name` is the sessions' name. Without `settings`, assume a pooler."""
+        """Parse the URL. `name` is the `application_name`. `settings=None` assumes a pooler."""
         named = {} if name is None else {"application_name": name}
         self._describe = describe(url)
         self._condition = _APPLIED if settings else "true"

@@ -16,7 +16,7 @@ from alkstore_postgres._connection.urls import Place, dsn, parameters_of, server
 
 
 class Login(NamedTuple):
-    """What a client tells the server. A pooler or proxy may choose a database by any of these."""
+    """A client's startup parameters. A pooler or proxy may choose a database by any of them."""
 
     database: str
     user: str
@@ -24,7 +24,7 @@ class Login(NamedTuple):
 
 
 class Route(NamedTuple):
-    """How an application's connection was made."""
+    """The address and login with which an application's connection was opened."""
 
     place: Place
     login: Login
@@ -41,7 +41,7 @@ def peer_of(descriptor: int) -> str:
 
 
 def hosts_for(route: Route, url: str) -> list[str]:
-    """Return the URL's hosts, except those that it reaches with another port or login."""
+    """Return the URL's hosts for which the URL has the same port and login as `route`."""
     with hiding_locals():
         if _login(url) != route.login:
             return []
@@ -49,7 +49,7 @@ def hosts_for(route: Route, url: str) -> list[str]:
 
 
 def is_same_name(route: Route, host: str) -> bool:
-    """Return whether a host is the route's, apart from its spelling. This looks up no name."""
+    """Return whether `host` is the route's host name, socket path or IP address, without DNS."""
     return _normalized(host) in {_normalized(route.place.host), route.peer or None}
 
 
@@ -65,7 +65,7 @@ def resolves_to_peer(route: Route, host: str) -> bool:
 
 
 def _login(url: str) -> Login | None:
-    """Return what asyncpg sends for a URL, or `None` if that depends on a service file."""
+    """Return the login that asyncpg sends for a URL, or `None` if that cannot be determined."""
     parts, given = urlsplit(dsn(url)), parameters_of(url)
     if "service" in given or "PGSERVICE" in os.environ:
         return None

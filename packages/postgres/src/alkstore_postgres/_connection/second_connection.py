@@ -19,7 +19,7 @@ OTHER_ADDRESS: Final = (
     "to check that the transaction is on that database",
     "give the store the same host, port, database and user as your own connections",
 )
-"""The purpose and remedy if the store cannot tell where an application's connection leads."""
+"""The `purpose` and `remedy` if an address does not show which database a connection is on."""
 
 
 def no_second_connection(describe: str, seconds: float, purpose: str, remedy: str) -> DatabaseError:
@@ -36,7 +36,8 @@ def no_second_connection(describe: str, seconds: float, purpose: str, remedy: st
 class Deadline:
     """The time at which all callers stop waiting for one attempt to get a connection.
 
-    Later callers then fail at once, so that the attempt gets its turn at the pooler.
+    Callers that arrive later fail at once. Their transactions can then end, which frees a pooler's
+    connection for the attempt.
     """
 
     def __init__(self, extra_seconds: float = 0.0) -> None:
@@ -69,7 +70,7 @@ class Deadline:
 
     @contextlib.contextmanager
     def paused(self) -> Generator[None]:
-        """Do not count the block's time, because it makes progress, as a migration does."""
+        """Stop the countdown during the block, for slow work such as a migration."""
         left, self._at = self.left, math.inf
         try:
             yield

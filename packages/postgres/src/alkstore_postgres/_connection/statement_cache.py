@@ -50,7 +50,8 @@ class _FixedTypesCache:
 
 def restrict_cache(adapter: Any, *, is_direct: bool) -> Callable[[], None]:
     """Restrict the statement cache of SQLAlchemy's connection. Return a function that undoes it."""
-    # The public setting must be given before connecting, when a pooler is not yet known.
+    # SQLAlchemy's public setting must be given before connecting, which is too early to know
+    # whether there is a pooler.
     cache = adapter._prepared_statement_cache  # noqa: SLF001
     restricted = _FixedTypesCache(cache) if is_direct and cache is not None else None
     adapter._prepared_statement_cache = restricted  # noqa: SLF001
@@ -71,6 +72,10 @@ class _UncachedBatches:
 def prepare_batch_again(
     _connection: Connection, cursor: Any, sql: str, _rows: object, _context: object, is_batch: bool
 ) -> None:
-    """Handle `before_cursor_execute`. A batch uses asyncpg's cache instead of SQLAlchemy's."""
+    """Keep `executemany` from caching a statement whose parameter types are not fixed.
+
+    This `before_cursor_execute` listener is needed because `executemany` uses asyncpg's cache,
+    which `restrict_cache` does not cover.
+    """
     if is_batch and not has_fixed_types(sql):
         cursor._connection = _UncachedBatches(cursor._connection)  # noqa: SLF001

@@ -128,8 +128,9 @@ class TxConnection(AsyncConnection):
         self.watch = watch
         event.listen(self.sync_connection, "rollback", watch)
         event.listen(self.sync_connection, "before_cursor_execute", prepare_batch_again)
-        # In a transaction that it has not begun, asyncpg rejects its own savepoints, and before
-        # 0.32 cursors too. Beginning through asyncpg would take one more round trip.
+        # Make asyncpg believe that it began the transaction. Otherwise it refuses to create
+        # savepoints, and before 0.32 also cursors. Really beginning through asyncpg would take one
+        # more round trip.
         raw._top_xact = raw.transaction()  # noqa: SLF001
 
     def disown(self) -> None:

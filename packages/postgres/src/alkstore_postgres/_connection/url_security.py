@@ -172,7 +172,7 @@ def _merge_modes(parameters: dict[str, str]) -> None:
 
 
 def _replace_channel_binding(parameters: dict[str, str]) -> None:
-    """Detect a man in the middle by the certificate, trusting the user's authorities if any."""
+    """Replace channel binding with `sslmode=verify-full`, using the user's or the system's CAs."""
     effective = inherited_settings(parameters) | parameters
     if effective.get("sslmode") == "disable":
         raise InvalidArgument(
