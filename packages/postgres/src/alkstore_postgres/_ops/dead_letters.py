@@ -46,7 +46,7 @@ def _sweep(*conditions: ColumnElement[bool], skip: bool = False) -> Insert:
 
 
 SWEEP = _sweep()
-# Workers run this between other chores, so it must not wait for an application's transaction.
+# Workers run this among other upkeep, so it must not wait for an application's transaction.
 SWEEP_UNCLAIMED = _sweep(not_running, skip=True)
 
 _redriven = delete(dead_jobs).where(one_dead).returning(*dead_jobs.c).cte("gone")

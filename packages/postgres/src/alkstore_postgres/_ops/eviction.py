@@ -1,9 +1,9 @@
 """Abort the transactions that the holder of an expired lease has left open.
 
 A frozen process keeps its connections, and so its row locks. Each transaction that begins under a
-lease marks itself with a shared advisory lock, and the next holder terminates the marked backends.
-An idle timeout cannot do this job: a healthy handler may idle for longer than its lease, and a
-client that froze in the middle of a statement is not idle.
+lease takes a shared advisory lock as a marker, and the lease's next holder terminates the backends
+that hold the marker. An idle timeout cannot do this job: a healthy handler may idle for longer than
+its lease, and a client that froze in the middle of a statement is not idle.
 """
 
 from __future__ import annotations

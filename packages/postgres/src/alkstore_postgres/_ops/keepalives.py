@@ -1,7 +1,7 @@
 """Make the server end an application's transaction soon after the application's host vanishes.
 
-An uncommitted event holds up its stream, and an uncommitted marker the job's next attempt. With the
-operating system's default keepalives, that would last for two hours.
+An uncommitted event blocks its stream's readers, and an uncommitted `once` or step record blocks
+the job's next attempt. With the operating system's default keepalives, that would last two hours.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 KEEPALIVES: Final = {"keepalives_idle": "15", "keepalives_interval": "5", "keepalives_count": "3"}
-"""The values for both ends of a connection. The server's names begin with `tcp_`."""
+"""The keepalive settings for both client and server. The server's names start with `tcp_`."""
 
 
 def _text(value: str) -> ColumnElement[str]:
@@ -42,8 +42,9 @@ _before = (
     .offset(ZERO)
     .subquery("before")
 )
-# Setting 0 returns the operating system's default. `pg_settings` knows each value's source, but
-# reading it takes longer than the write.
+# Change the settings only if they are the operating system's defaults, which `set_config` returns
+# when it is given 0. `pg_settings` has each value's source, but reading it is slower than the
+# write.
 _are_defaults = and_(*(each == _set_local(each.name, _text("0")) for each in _before.c))
 _found = (
     select(_before, _are_defaults.label("are_defaults"))

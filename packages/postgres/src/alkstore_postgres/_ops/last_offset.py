@@ -1,4 +1,4 @@
-"""Read the last offset that was issued, under the sequence's lock if every role may do that.
+"""Read the last offset that was issued, holding the sequence's lock where privileges allow.
 
 The column `last_value` is read without a lock, and is 32 too high while `nextval` writes its WAL
 record. A reader or publisher that sees that value can skip an event. The function
@@ -49,7 +49,7 @@ def may_lock() -> Op[bool]:
 
 @functools.cache
 def without_lock(op: Callable[..., Op[T]]) -> Callable[..., Op[T]]:
-    """Wrap an operation, so that its statements read the column instead of `last_offset`."""
+    """Wrap an operation, so that it reads `last_value` instead of calling `FUNCTION`."""
 
     @functools.wraps(op)
     def run(*args: Any) -> Op[T]:

@@ -112,7 +112,7 @@ def save_progress(progress: Progress, offset: int) -> Op[bool]:
 
 
 def last_issued_offset() -> Op[int]:
-    """Return the highest offset that a publisher has drawn, or 0."""
+    """Return the highest offset that the sequence has issued, committed or not, or 0."""
     return int((yield LAST_ISSUED, {}).rows[0][0])
 
 

@@ -48,7 +48,7 @@ def has_privilege(schema: str, privilege: str, table: str) -> Op[bool]:
 
 
 def for_trim(schema: str) -> Op[tuple[bool, bool]]:
-    """Return whether the role may read a stream and its offsets, and whether to write records."""
+    """Return whether the role may read streams and offsets, and whether it may write records."""
     tables = _READ | {"records": records}
     names = {key: qualified(schema, table.name) for key, table in tables.items()}
     ((may_read, may_write),) = (yield FOR_TRIM, names).rows

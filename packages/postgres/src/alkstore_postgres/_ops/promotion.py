@@ -45,7 +45,7 @@ FEW: Final = 50
 """Queues with fewer due jobs than this are promoted together, in one statement."""
 
 MOST_QUEUES: Final = 100
-"""The most queues in that statement. Each takes a place in the server's shared lock table."""
+"""The most queues in `PROMOTE_FEW`. Each takes an entry in the server's shared lock table."""
 
 LIFE_SECONDS: Final = 5.0
 """Seconds for which a saved `Frontier` is used, before all due jobs are read again."""
@@ -128,8 +128,8 @@ PROMOTE_TIED = _promote(
 def _promote_few() -> Select[Any]:
     """Build a statement that makes all due jobs ready in those `queues` that have few of them.
 
-    It returns each such queue and whether it got the queue's lock. It holds many locks, so to rule
-    out deadlocks it waits for none.
+    It returns each such queue and whether it got the queue's advisory lock. The statement takes
+    many of these locks, so it never waits for one, which could deadlock.
     """
     queues, most = Elements("queues"), literal_column(str(FEW), BigInteger)
     first = select(jobs.c.id).where(jobs.c.queue == queues.text, jobs.c.state == DELAYED, *_due)
@@ -179,7 +179,10 @@ CHECK_FRONTIER = select(
 
 
 def promote_each(frontiers: dict[str, Frontier], limits: Mapping[str, int]) -> Op[None]:
-    """Do what `promote` does for each queue and its limit, usually in one statement."""
+    """Make the due jobs of each queue in `limits` ready, usually in one statement.
+
+    The effect is that of calling `promote` with each queue and its limit.
+    """
     together = [queue for queue in limits if queue not in frontiers]
     alone = [queue for queue in limits if queue in frontiers]
     while len(together) > 1:
@@ -187,7 +190,8 @@ def promote_each(frontiers: dict[str, Frontier], limits: Mapping[str, int]) -> O
         few = {row[0]: row[1] for row in (yield PROMOTE_FEW, {"queues": as_json(batch)}).rows}
         alone += [queue for queue in batch if queue not in few]
         if busy := [queue for queue, is_ours in few.items() if not is_ours]:
-            # Wait for the claim that holds the first lock. It probably holds the others too.
+            # Wait for the claim that holds the first busy queue's lock. That claim probably holds
+            # the other queues' locks too.
             yield from promote(frontiers, busy[0], limits[busy[0]], len(limits))
             together += busy[1:]
     for queue in together + alone:

@@ -1,7 +1,7 @@
 """Find ready jobs that a claim has skipped because another transaction had locked them.
 
-If that transaction rolls back, for example after it has replaced or cancelled the job, nothing is
-notified. So the poll for due jobs also checks each queue that a claim has just found empty.
+If that transaction rolls back, for example after replacing or cancelling the job, no notification
+is sent. So the poll for due jobs also checks each queue that a claim has just found empty.
 """
 
 from __future__ import annotations
@@ -22,10 +22,14 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
 
 GRACE_S: Final = 2
-"""How long a job must have been due. A younger one is usually just being claimed."""
+"""Seconds for which a locked job must have been due before it causes a wake.
+
+A job that came due more recently is usually locked only because a worker is claiming it.
+"""
 
 _c, _queues = jobs.c, Elements("unchecked")
-# The first job is enough. If nobody has locked it, it is new, and its notification causes a claim.
+# Only the first ready job is checked. If it is not locked, it is new, and its own notification
+# causes a claim.
 _first = (
     select(case((touched, _c.run_at)))
     .where(_c.state == READY, _c.queue == _queues.text, func.coalesce(_c.expires_at > NOW, true()))

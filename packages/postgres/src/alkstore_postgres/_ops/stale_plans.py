@@ -72,7 +72,7 @@ class PlanMonitor:
         self._schema = schema.replace('"', '""')
         self._timings: defaultdict[Executable, _Timing] = defaultdict(_Timing)
         self.is_checking = False
-        """Whether the statement that `run` has just yielded is its own, which changes no data."""
+        """Whether the latest statement from `run` is part of a check, which changes no data."""
 
     @classmethod
     def of(cls, info: dict[str, Any], schema: str) -> PlanMonitor:

@@ -1,8 +1,8 @@
 """Save the new checkpoints of concurrent workflows in one statement.
 
-It handles only the usual case: the key is free and the epoch is current. It also gives up instead
-of waiting for a row's lock, because every other workflow would wait with it. Each checkpoint that
-it has not saved is then sent on its own.
+The statement handles only the usual case: the key is free and the epoch is current. It fails rather
+than wait for a row's lock, because all workflows in the batch would wait with it. The caller then
+sends each unsaved checkpoint on its own.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
 
 MAX_LENGTH: Final = 64 * 1024
-"""The longest value to share a statement. Sending a longer one would delay the others."""
+"""The longest checkpoint value that is batched. Sending a longer one would delay the others."""
 
 _fields = [column(name, BigInteger() if name == "ttl" else Text()) for name in RecordWrite._fields]
 _new = (
@@ -47,7 +47,7 @@ def try_add(epoch: str, write: RecordWrite) -> Op[bool]:
 
 
 def try_add_together(calls: Sequence[tuple[str, RecordWrite]]) -> Op[list[bool]]:
-    """Run several `try_add` calls of one epoch. Of those with one key, only the first counts."""
+    """Run several `try_add` calls with the same epoch. If keys repeat, only the first is tried."""
     firsts: dict[str, int] = {}
     for index, (_, write) in enumerate(calls):
         firsts.setdefault(write.key, index)
