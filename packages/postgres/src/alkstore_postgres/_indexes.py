@@ -129,7 +129,8 @@ async def _try_lock(connection: asyncpg.Connection, key: int, *, pooled: bool) -
 async def build_or_warn(connect: Connect, schema: str, revision: str, wait: float = 0) -> None:
     """Build the missing indexes. A failure is only logged, because the store works without them.
 
-    A caller that will `wait` some seconds for locks gets the error, unless it lacks the privileges.
+    A nonzero `wait` is the lock timeout in seconds. In that case errors are raised, except for a
+    missing privilege.
     """
     try:
         await build_indexes(connect, schema, wait, revision=revision)

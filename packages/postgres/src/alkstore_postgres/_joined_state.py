@@ -1,4 +1,4 @@
-"""Find out what an application's connection holds while the store is waiting for its own."""
+"""Inspect an application's connection while the store is waiting for a connection of its own."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _HAS_WRITTEN: Final = "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"
 
 
 async def may_be_pooled(adapter: PostgresAdapter) -> bool:
-    """Return false if an application's connection is proved to be direct, as in `is_direct`."""
+    """Return true unless an application's connection is proved to bypass any pooler."""
     # A query could fix the transaction's snapshot, and hide the tables that the store then creates.
     if await has_one_snapshot(adapter):
         return True
@@ -23,7 +23,7 @@ async def may_be_pooled(adapter: PostgresAdapter) -> bool:
 
 async def return_to_idle(adapter: PostgresAdapter) -> None:
     """End the transaction that the store's reads began, to free a pooler's connection."""
-    # The application can notice a rollback, as with a named cursor, so avoid it where it is no use.
+    # A rollback has side effects, such as closing named cursors, so skip it if there is no pooler.
     if adapter.is_idle or not await may_be_pooled(adapter):
         return
     # Another task that shares the connection may have written in the meantime.
@@ -32,7 +32,7 @@ async def return_to_idle(adapter: PostgresAdapter) -> None:
 
 
 async def has_one_snapshot(adapter: Adapter) -> bool:
-    """Return whether all queries of the transaction share a snapshot, without taking it."""
+    """Return whether the transaction uses one snapshot for all queries. This takes no snapshot."""
     level = await first_row(adapter, "SHOW transaction_isolation")
     return level in {("repeatable read",), ("serializable",)} and adapter.in_transaction
 

@@ -27,16 +27,16 @@ if TYPE_CHECKING:
 
 
 class FactSource:
-    """Races the store's own connection against those of the application's transactions.
+    """Reads the `Facts` on the store's own connection or an application's, whichever is first.
 
-    Behind a pooler, those transactions may hold every server connection, so the store's own read
-    can finish only after they have ended. `learn` and `check` may be called from any thread.
+    Behind a pooler, the application's transactions may hold every server connection, so the store's
+    own read can finish only after they have ended. Any thread may call `learn` and `check`.
     """
 
     def __init__(self, home: Home, describe: str, *, migrate: bool) -> None:
         self.deadline = Deadline()
         self._blocked = Deadline(home.failover_seconds)
-        """Starts with the first caller that may hold the connection that `get` needs."""
+        """Starts when the first caller waits while holding a connection that `get` may need."""
         self._home = home
         self._describe = describe
         self._migrate = migrate
@@ -47,7 +47,7 @@ class FactSource:
         """Whether the latest connection given to `learn` was sure to be on this database."""
 
     async def get(self, read_own: Callable[[], Coroutine[Any, Any, Facts]]) -> Facts:
-        """Return the facts from `learn`, or else from `read_own`, which may go on afterwards."""
+        """Return the facts from `learn` or `read_own`. `read_own` may still be running then."""
         known = asyncio.Event()
         self._on_facts = partial(asyncio.get_running_loop().call_soon_threadsafe, known.set)
         if (facts := self._facts) is not None:
@@ -85,7 +85,7 @@ class FactSource:
     def check(self) -> None:
         """Raise `DatabaseError` if `get` has waited too long for a connection that callers hold.
 
-        A database that is merely slow gets all the time that the store's options allow.
+        If no caller can be blocking `get`, only the store's usual timeouts apply.
         """
         if self._facts is not None or max(self.deadline.left, self._blocked.left) >= 0:
             return

@@ -32,7 +32,7 @@ _log = logging.getLogger(__name__)
 _SIGNS: Final = {
     "CockroachDB": "strpos(version(), 'CockroachDB') > 0",
     "YugabyteDB": "strpos(version(), '-YB-') > 0",
-    # Its version is that of plain Postgres.
+    # Aurora DSQL's `version()` looks like that of plain Postgres.
     "Aurora DSQL": (
         "CASE WHEN has_schema_privilege(to_regnamespace('sys'), 'USAGE') "
         "THEN to_regproc('sys.dsql_major_version') IS NOT NULL END"
@@ -79,7 +79,8 @@ async def naming_other_servers(target: str | AsyncEngine) -> AsyncGenerator[None
     try:
         yield
     except Exception as error:
-        # Another login would double the wait, or could lock the role out.
+        # Do not connect again to identify the server after a connection or login failure. That
+        # would double the wait, or could lock the role out.
         is_denied = isinstance(server_error(error), asyncpg.InvalidAuthorizationSpecificationError)
         if is_denied or classify(error) is Fault.CONNECTION or not (name := await _ask(target)):
             raise
@@ -87,7 +88,10 @@ async def naming_other_servers(target: str | AsyncEngine) -> AsyncGenerator[None
 
 
 async def _ask(target: str | AsyncEngine) -> str | None:
-    """Ask without session settings or SQLAlchemy if possible, since either may have failed."""
+    """Return the name of the server's product if it is one of `_SIGNS`, or else `None`.
+
+    Where possible, avoid session settings and SQLAlchemy, since either may have caused the error.
+    """
     with contextlib.suppress(Exception), contextlib.ExitStack() as stack:
         async with asyncio.timeout(GRACE):
             if isinstance(target, str):

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from alkstore_core.hub import Hub
 
 FREE_MISSES: Final = 4
-"""Start delaying notifications after this many empty claims in a row. A lone worker has a few."""
+"""Delay notifications after this many empty claims in a row. Even a single worker has a few."""
 
 STEP: Final = 0.01
 LONGEST: Final = 0.2

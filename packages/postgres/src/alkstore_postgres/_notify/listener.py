@@ -45,7 +45,7 @@ POOLER_DELAY: Final = 300.0
 """The reconnection delay in seconds behind a pooler that has never delivered a notification."""
 
 RECONNECT_S: Final = 5.0
-"""Seconds without a warning after a lost connection. In an outage, another loop warns meanwhile."""
+"""Seconds to try reconnecting before a warning. During an outage, other loops warn sooner."""
 
 CLOSE_TIMEOUT: Final = 1.0
 """Seconds to wait for a graceful close."""
@@ -61,7 +61,7 @@ NO_CHANNELS: Final = (
 
 
 class StarvedError(Exception):
-    """Raised by a poll to close the listening connection, and leave its place to the pool."""
+    """Raised by a poll to disconnect the listener, so that the pool can get into a full server."""
 
 
 class Listener:
@@ -94,7 +94,7 @@ class Listener:
         listen on, and `heard` is called with each notified channel and its payload. `changed` is
         called when `is_failing` changes. `poll` runs at intervals, and before each `listen`
         returns. `name` is the session's `application_name`. With `expects_pooler`, a pooler that
-        does not carry LISTEN is no reason for a warning.
+        does not support LISTEN is logged at level INFO instead of WARNING.
         """
         self._connect = connect
         self._borrow = borrow
@@ -127,9 +127,8 @@ class Listener:
         """Wait until all wanted channels are active and earlier notifications have arrived.
 
         Raises:
-            DatabaseError: the server does not let us, or cannot be reached.
+            DatabaseError: the server refuses the connection or LISTEN, or cannot be reached.
             Closed: the store was closed.
-
         """
         if self._closed:
             raise Closed(_CLOSED)
@@ -191,7 +190,8 @@ class Listener:
             probe = Probe(connection, self._borrow, self._reply_timeout)
             await probe.start(is_direct=is_direct, is_new=not self._has_worked)
             self._has_worked = True
-            # The timeout cannot be turned off on a session that a pooler may pass on.
+            # `idle_session_timeout` must not be turned off on a session that a pooler may share. If
+            # it is set, `_serve` keeps the session active instead.
             idles_out = not is_direct and await self._ask(holds(connection, _IDLES_OUT))
             await self._serve(connection, probe, idles_out=idles_out)
         except BaseException:
@@ -237,7 +237,8 @@ class Listener:
             if now() >= next_check and not self._closed:
                 if not self._requests and not any(self._wanted()):
                     return
-                # Polling would need the pool too, and closing would lose notifications.
+                # Keep listening if the pool could not send the test. Polling would need the pool
+                # too, and closing this connection would lose notifications.
                 with contextlib.suppress(UnsentError):
                     await probe.check()
                 # To a pooler, a client that only receives notifications may count as idle.
@@ -267,11 +268,12 @@ class Listener:
         """Start polling if this is the first failure, and set the time of the next attempt."""
         text = f"cannot listen to the {self._describe}: {reason(error) or type(error).__name__}"
         pooled = isinstance(error, NotificationMissedError) and error.is_pooler
-        if pooled:  # This is how the pooler works, so there is no end to wait for.
+        if pooled:  # This is permanent, so do not log it as an outage that will end.
             level = logging.INFO if self._expects_pooler else logging.WARNING
             _log.log(logging.DEBUG if self._failures else level, "%s; polling instead", text)
         else:
-            # A call can meet asyncpg in the middle of handling the server's last message.
+            # asyncpg can raise `InternalClientError` for a call that is made while it handles the
+            # last message of a server that is closing the connection.
             is_lost = unavailability(error) or isinstance(error, asyncpg.InternalClientError)
             grace = RECONNECT_S if is_lost and self._has_worked else 0
             self._outage(_caused(DatabaseError(text), error), grace=grace)

@@ -38,7 +38,8 @@ DEFAULT_INTERVAL: Final = 0.5
 MAX_DELAY: Final = 2.0
 """The longest pause between polls, in seconds, while the database does not answer.
 
-It also bounds how late a store that listens resumes work, because that polls until it reconnects.
+A store that uses LISTEN also polls until it has reconnected, so this limits how long any store
+takes to resume work after an outage.
 """
 
 Seen = tuple[str, dict[Topic, Any]]
@@ -49,7 +50,7 @@ A topic's subscribers are woken when its value differs from the previous poll's.
 
 
 def can_poll(topic: Topic) -> bool:
-    """Return whether a topic's changes show in the tables, unlike an application's notification."""
+    """Return whether polling can serve a topic. It cannot serve an application's own channel."""
     return topic.kind != "channel" or topic.name.startswith(RESERVED_PREFIX)
 
 

@@ -28,14 +28,17 @@ ARRIVAL_TIMEOUT: Final = 3.0
 """Seconds to wait for a test notification after it has been sent."""
 
 ROUNDS: Final = 5
-"""How many times to look for signs of a shared session before running LISTEN through a pooler."""
+"""How many times `_is_visibly_shared` compares backend process ids."""
 
 UNLISTEN_TRIES: Final = 100
-"""How many times to ask a pooler for the session that ran LISTEN."""
+"""How many times to send UNLISTEN through a pooler, to reach the session that ran LISTEN."""
 
 
 class NotificationMissedError(Exception):
-    """Notifications do not reach the connection. With `is_pooler`, they probably never will."""
+    """A test notification did not reach the listening connection, or could not have reached it.
+
+    `is_pooler` means that the cause is probably a pooler in transaction mode, which is permanent.
+    """
 
     def __init__(self, *, is_pooler: bool) -> None:
         super().__init__(
@@ -48,7 +51,7 @@ class NotificationMissedError(Exception):
 
 
 class UnsentError(ConnectionError):
-    """The pool's address did not take the test notification, so the listener is not to blame."""
+    """The pool could not send the test notification. The listening connection may still work."""
 
 
 class Probe:
@@ -83,8 +86,9 @@ class Probe:
     async def check(self, *, is_pooler: bool = False) -> None:
         """Send a notification, and raise unless it arrives."""
         self._arrived.clear()
-        # A read-only server still delivers notifications. The error closes the pooled connection,
-        # so that the pool also moves on to the new primary.
+        # A read-only server still delivers notifications, so check for one explicitly. Raising
+        # inside `borrow` closes the pooled connection, so that the pool also moves to the new
+        # primary.
         send = (
             "CASE WHEN current_setting('transaction_read_only') = 'off' "
             f"THEN pg_notify('{self._channel}', '') IS NOT NULL END"
@@ -97,7 +101,8 @@ class Probe:
                 if not await holds(sender, send):
                     raise ConnectionError("the server is read-only")
         except (TimeoutError, DatabaseError) as error:
-            # A pool without a free connection may need the listener's place on the server.
+            # If no connection could be borrowed, the server may be full. Fail the test, so that the
+            # listener closes its connection and the pool can open one.
             if sender is None and isinstance(error, TimeoutError):
                 raise
             raise UnsentError(str(error) or "timed out") from error
@@ -117,7 +122,10 @@ class Probe:
             raise NotificationMissedError(is_pooler=is_pooler)
 
     async def _is_visibly_shared(self) -> bool:
-        """Return whether the backend changes or also serves the pool, which spares it a LISTEN."""
+        """Detect a session that a pooler shares, without running LISTEN on it.
+
+        It is shared if the listener's backend changes, or also serves a pooled connection.
+        """
         async with self._connection.transaction():
             statement = await self._connection.prepare("SELECT pg_backend_pid()", name="")
             same = f"pg_backend_pid() = {int(await statement.fetchval())}"
@@ -128,8 +136,9 @@ class Probe:
         return False
 
     async def _unlisten(self) -> None:
-        """Remove the channel from the pooler's session. If it stays, nobody notifies it again."""
-        # UNLISTEN takes effect at the commit, so the query tells whether this is that session.
+        """Try to UNLISTEN on the pooler's session. If that fails, the channel just stays unused."""
+        # UNLISTEN takes effect at the commit, so the query still finds the channel if the pooler
+        # has chosen the session that ran LISTEN.
         sql = (
             f"UNLISTEN {self._channel}; "
             f"SELECT FROM pg_listening_channels() AS name WHERE name = '{self._channel}'"

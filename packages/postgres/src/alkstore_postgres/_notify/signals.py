@@ -38,8 +38,8 @@ class PostgresSignals(Hub, PeerSignals, MayPoll):
 
     This store's own commits may wake a subscriber twice: directly and through NOTIFY. After a
     reconnection every subscriber is woken, because notifications may have been missed. `catch_up`
-    finds queue and stream writes whose notification was never sent. While the listener is not
-    trusted, the poller does its work, except for the application's channels.
+    finds queue and stream writes whose notification was never sent. While the listener is failing,
+    the poller wakes subscribers instead, except those of the application's channels.
     """
 
     def __init__(
@@ -61,8 +61,8 @@ class PostgresSignals(Hub, PeerSignals, MayPoll):
         """Configure the listener, which connects with the first subscription.
 
         `borrow` lends a pooled connection, `read` runs a poll, and `notify` sends a payload on a
-        channel in the background. With `poll_interval`, the store only polls. `is_starved` tells
-        whether the pool needs the listener's place on a full server.
+        channel in the background. With `poll_interval`, the store only polls. `is_starved` returns
+        whether calls are blocked because a full server refuses the pool another connection.
         """
         super().__init__()
         self._schema = schema
@@ -179,7 +179,8 @@ class PostgresSignals(Hub, PeerSignals, MayPoll):
         self.cooldown.notified(topic)
 
     async def _poll(self, connection: asyncpg.Connection) -> None:
-        # Heartbeats matter more than wakes, but the application's channels cannot be polled.
+        # On a full server, give up the listening connection, because heartbeats matter more than
+        # wakes. Keep it if an application's channel has subscribers, since those cannot poll.
         if self._is_starved() and all(map(can_poll, self.topics)):
             raise StarvedError("the server is full, and the pool needs this connection")
         if len(self._by_channel) > len(self._topics):
