@@ -57,7 +57,7 @@ class Activity:
     totals: dict[str, Totals] = Factory(lambda: defaultdict(Totals))
     run_times: dict[str, RunTimes] = Factory(lambda: defaultdict(RunTimes))
     setbacks: Setbacks = Factory(lambda self: Setbacks(self.totals), takes_self=True)
-    mark: Callable[[], float] = time.monotonic
+    monotonic: Callable[[], float] = time.monotonic
     """The clock that `Run.began_at` is read from. The reporter sets this to `Store.mark`."""
     versions: Collection[str] = ()
     """The versions of the code of the worker's tasks."""
@@ -136,14 +136,14 @@ class Activity:
     def succeeded(self, run: Run) -> None:
         """Count the run time of a successful attempt. The success counts once it is `saved`."""
         run.tally = "succeeded"
-        self.run_times[run.route.queue].count(self.mark() - run.began_at)
+        self.run_times[run.route.queue].count(self.monotonic() - run.began_at)
 
     def saved(self, runs: list[Run], late: int) -> None:
         """Count the successes of a committed batch, in which `late` claims were not valid."""
         if late:
             # The engine does not say which. A claim that had time left has ended with a cancel.
             for run in sorted(runs, key=lambda run: run.until)[:late]:
-                if run.begun and run.until <= self.mark():
+                if run.begun and run.until <= self.monotonic():
                     self.expired(run)
         for run in runs:
             if run.tally == "succeeded":
@@ -157,9 +157,9 @@ class Activity:
         setback = Setback("failed", LOST_CLAIM, LOST_CLAIM)
         is_final = job.attempts >= job.max_attempts
         self.totals[job.queue].failed += 1
-        self.setbacks.failed(job.queue, job, setback, self.mark(), is_final=is_final)
+        self.setbacks.failed(job.queue, job, setback, self.monotonic(), is_final=is_final)
         if is_final:
-            self.setbacks.died(job.queue, setback, self.mark())
+            self.setbacks.died(job.queue, setback, self.monotonic())
 
     def ended(self, run: Run, decision: Decision, error: BaseException | None) -> None:
         """Count a finished attempt. If it failed, keep its traceback for the reporter to write.
@@ -175,7 +175,7 @@ class Activity:
             if decision.outcome is Outcome.SETTLED:
                 self.saved([run], 0)
         elif outcome in {Outcome.RETRIED, Outcome.DEAD}:
-            self.run_times[job.queue].count(self.mark() - run.began_at)
+            self.run_times[job.queue].count(self.monotonic() - run.began_at)
             has_expired, run.tally = run.tally == "failed", "failed"
             # A job that dies of its step's error has not failed a second time.
             is_counted = has_expired or (bool(failed_steps) and issubclass(type(error), Unhandled))
@@ -183,13 +183,13 @@ class Activity:
             self.totals[job.queue].add(Totals(failed=int(not is_counted), dead=int(is_dead)))
             setback = failure_of(error, decision.message, key)
             if not is_counted:
-                self.setbacks.failed(job.queue, job, setback, self.mark(), is_final=is_dead)
+                self.setbacks.failed(job.queue, job, setback, self.monotonic(), is_final=is_dead)
             # A handler that calls `JobHandle.fail` itself does so on purpose.
             if decision.outcome is Outcome.DEAD and not has_expired:
-                self.setbacks.died(job.queue, setback, self.mark())
+                self.setbacks.died(job.queue, setback, self.monotonic())
         elif decision.requested and _is_snooze(error):
             kind: Any = "postponed" if issubclass(type(error), Postponed) else "snoozed"
-            self.setbacks.snoozed(job, Setback(kind, delay=decision.delay), self.mark())
+            self.setbacks.snoozed(job, Setback(kind, delay=decision.delay), self.monotonic())
 
     def keep(self, write: RecordWrite) -> str:
         """Have the reporter write the record of a failure if there is room, and return its key."""
@@ -206,25 +206,25 @@ class Activity:
         if run.ref and decision.outcome is Outcome.SETTLED and outcome == Outcome.RETRIED:
             # A middleware has retried the job. Without a record, this would look like a crash.
             began = job.claimed_at or 0
-            span = began, round(began + self.mark() - run.began_at, 3)
+            span = began, round(began + self.monotonic() - run.began_at, 3)
             self.keep(attempt_record(job, "failed", span, None, KEEP_S))
         return error_key(job) if run.ref and decision.failure else ""
 
     def _count_steps(self, run: Run, outcome: Outcome) -> int:
         """Count the failed attempts of a run's steps, and return their number."""
-        totals, mark = self.totals[run.job.queue], self.mark()
+        totals, ended_at = self.totals[run.job.queue], self.monotonic()
         before, has_failed = totals.failed, outcome in {Outcome.RETRIED, Outcome.DEAD}
         for each in run.steps:
             if each.kind == "failed":
                 totals.failed += 1
                 setback = each._replace(used=0) if has_failed else each
                 self.setbacks.failed(
-                    run.job.queue, run.job, setback, mark, is_final=bool(each.used)
+                    run.job.queue, run.job, setback, ended_at, is_final=bool(each.used)
                 )
             elif each.kind == "snoozed":
-                self.setbacks.snoozed(run.job, each, mark)
+                self.setbacks.snoozed(run.job, each, ended_at)
             else:
-                self.setbacks.recovered(run.job.queue, each, mark)
+                self.setbacks.recovered(run.job.queue, each, ended_at)
         return totals.failed - before
 
 

@@ -289,10 +289,10 @@ class _Activity(Activity):
             key = self.keep(record(key, {"error": first_line(error)}, KEEP_S))
             setback = Setback("failed", error, key, is_requested=end.error is None)
             self.setbacks.failed(
-                names[-1], end.job, setback, self.mark(), is_final=end.error is not None
+                names[-1], end.job, setback, self.monotonic(), is_final=end.error is not None
             )
             if end.is_fault:
-                self.setbacks.died(names[-1], setback, self.mark())
+                self.setbacks.died(names[-1], setback, self.monotonic())
 
     def running(self) -> list[Job]:
         return list(self.listed.values())

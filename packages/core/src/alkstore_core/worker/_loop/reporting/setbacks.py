@@ -124,56 +124,58 @@ class Setbacks:
         self.last_failure: tuple[float, str] = (-math.inf, "")
         """The time of the last failure, and the key of the last error that is stored."""
 
-    def failed(self, name: str, job: Job, setback: Setback, mark: float, *, is_final: bool) -> None:
+    def failed(
+        self, name: str, job: Job, setback: Setback, failed_at: float, *, is_final: bool
+    ) -> None:
         """Note a failed attempt of a job or a step."""
-        self.last_failure = mark, setback.record or self.last_failure[1]
+        self.last_failure = failed_at, setback.record or self.last_failure[1]
         failing, uncollected = self._failing.get(name), self._totals[name].succeeded
-        if failing is None or mark - failing.at > KEEP_S:
+        if failing is None or failed_at - failing.at > KEEP_S:
             if failing is None and len(self._failing) >= MOST:
                 return
-            failing = self._failing[name] = _Failing(mark, mark, mark)
+            failing = self._failing[name] = _Failing(failed_at, failed_at, failed_at)
         elif (successes := failing.successes + uncollected) > 0:
-            failing.since = mark
+            failing.since = failed_at
             failing.successes_between += successes
             if successes >= LONG_RUN:
-                failing.began, failing.successes_between = mark, 0
-        failing.at, failing.is_final, failing.successes = mark, is_final, -uncollected
+                failing.began, failing.successes_between = failed_at, 0
+        failing.at, failing.is_final, failing.successes = failed_at, is_final, -uncollected
         if not failing.jobs or failing.jobs[-1] != job.id:  # A `map` can have many failed steps.
             failing.jobs.append(job.id)
         # In a storm of failures, not all errors are stored. Keep those that are.
         if setback.record or not failing.latest:
-            failing.latest.append((mark, setback._replace(text=error_pattern(setback.text))))
+            failing.latest.append((failed_at, setback._replace(text=error_pattern(setback.text))))
         self._has_changed = True
 
-    def died(self, name: str, setback: Setback, mark: float) -> None:
+    def died(self, name: str, setback: Setback, died_at: float) -> None:
         """Note that a job has died, after `failed`."""
         if setback.is_deliberate or not (failing := self._failing.get(name)):
             return
-        first, count = mark, 0
-        if failing.deaths and mark - failing.deaths[-1][0] < MINUTE:
+        first, count = died_at, 0
+        if failing.deaths and died_at - failing.deaths[-1][0] < MINUTE:
             first, _, count = failing.deaths.pop()
-        failing.deaths.append((first, mark, count + 1))
+        failing.deaths.append((first, died_at, count + 1))
         failing.death_record = setback.record or failing.death_record
 
-    def recovered(self, name: str, setback: Setback, mark: float) -> None:
+    def recovered(self, name: str, setback: Setback, recovered_at: float) -> None:
         """Note that a step has succeeded after a failure."""
         if failing := self._failing.get(name):
             failing.successes += 1
-            failing.latest.append((mark, setback))
+            failing.latest.append((recovered_at, setback))
             self._has_changed = True
 
-    def snoozed(self, job: Job, setback: Setback, mark: float) -> None:
+    def snoozed(self, job: Job, setback: Setback, snoozed_at: float) -> None:
         """Note that a job or one of its steps has snoozed."""
         key = job.id, setback.text
         if key not in self._snoozing and len(self._snoozing) < MOST:
-            self._snoozing[key] = _Snoozing(job.queue, ref_of(job), mark)
+            self._snoozing[key] = _Snoozing(job.queue, ref_of(job), snoozed_at)
         if snoozing := self._snoozing.get(key):
             snoozing.count += 1
             snoozing.is_postponed = setback.kind == "postponed"
-            snoozing.due = mark + setback.delay
+            snoozing.due = snoozed_at + setback.delay
             self._has_changed |= snoozing.count >= REPEATED
 
-    def collect(self, mark: float) -> bool:
+    def collect(self, monotonic_now: float) -> bool:
         """Count the successes before `totals` is cleared. Return whether to write the record."""
         if not self._totals:
             return False
@@ -181,18 +183,24 @@ class Setbacks:
             failing, succeeded = self._failing[name], self._totals[name].succeeded
             self._has_changed |= succeeded > 0 and failing.successes < RECOVERED
             # Readers take the successes that the record lacks for those of other workers.
-            self._has_changed |= mark - failing.at < LATEST_S
+            self._has_changed |= monotonic_now - failing.at < LATEST_S
             failing.successes += succeeded
-        self._failing = {k: each for k, each in self._failing.items() if mark - each.at <= KEEP_S}
+        self._failing = {
+            k: each for k, each in self._failing.items() if monotonic_now - each.at <= KEEP_S
+        }
         # Other workers take a job's turns too, so keep it beyond its time while there is room.
         keep_s = KEEP_S if len(self._snoozing) < MOST else LATE_S
-        self._snoozing = {k: each for k, each in self._snoozing.items() if mark - each.due < keep_s}
+        self._snoozing = {
+            k: each for k, each in self._snoozing.items() if monotonic_now - each.due < keep_s
+        }
         has_changed, self._has_changed = self._has_changed, False
         return has_changed
 
-    def record(self, mark: float, now: int, process: str, recent: RecentCounts) -> RecordWrite:
-        """Build the worker's record. `now` is the store's time at `mark`."""
-        offset, host = now - mark, platform.node()
+    def record(
+        self, monotonic_now: float, now: int, process: str, recent: RecentCounts
+    ) -> RecordWrite:
+        """Build the worker's record. `now` is the store's Unix time at `monotonic_now`."""
+        offset, host = now - monotonic_now, platform.node()
         failures, deaths = [], []
         for name, failing in self._failing.items():
             report = _report(name, failing, offset)
@@ -201,7 +209,7 @@ class Setbacks:
                 deaths.append(Deaths(name=name, times=times, example=failing.death_record))
         queues = defaultdict(list)
         for (job_id, _), each in self._snoozing.items():
-            if each.count >= REPEATED and each.due + LATE_S > mark:
+            if each.count >= REPEATED and each.due + LATE_S > monotonic_now:
                 queues[each.queue].append((job_id, each))
         snoozes = [
             Snoozes(
@@ -222,7 +230,7 @@ class Setbacks:
 
 def _report(name: str, failing: _Failing, offset: float) -> Failures:
     since = min(failing.at, failing.latest[-1][0]) - LATEST_S
-    latest = [each for mark, each in failing.latest if mark >= since]
+    latest = [each for at, each in failing.latest if at >= since]
     failed = [each for each in latest if each.kind == "failed"]
     ((pattern, count),) = Counter(each.text for each in reversed(failed or latest)).most_common(1)
     # The history has no successes of steps. Those of a large `map` may fail often, yet get through.

@@ -110,7 +110,7 @@ class Lease:
         return await Retrier(report).call(lambda: self._renew(lock))
 
     async def _renew(self, lock: Lock) -> bool:
-        mark = self._store.mark()
+        sent_at = self._store.mark()
         renewed = await lock.renew(self.seconds)
-        self._renewed_at = mark if renewed else -math.inf
+        self._renewed_at = sent_at if renewed else -math.inf
         return renewed

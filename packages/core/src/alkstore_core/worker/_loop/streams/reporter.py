@@ -61,7 +61,7 @@ class Reporter:
         self._failure: ConsumerFailure | None = None
         self._started_at: int | None = None
         self._advanced_at: int | None = None
-        self._advanced_mark: float | None = None
+        self._advanced_monotonic: float | None = None
         self._skew = 0.0
         """The store's Unix time minus its `mark()`."""
 
@@ -69,7 +69,7 @@ class Reporter:
         """Continue the stored report."""
         self._failure = last.failure if last else None
         self._advanced_at = last.advanced_at if last else None
-        self._advanced_mark, self._skew = None, now - self._store.mark()
+        self._advanced_monotonic, self._skew = None, now - self._store.mark()
         self._pause, self._is_stopped, self._started_at = None, False, now
         self._write_in(0)
 
@@ -91,7 +91,7 @@ class Reporter:
 
     def advanced(self, offset: int) -> None:
         """Note that the consumer has finished with an event."""
-        self._advanced_mark = self._store.mark()
+        self._advanced_monotonic = self._store.mark()
         if self._failure is not None:
             self.passed(offset)
         if self._due is None:
@@ -155,8 +155,8 @@ class Reporter:
             # Without the lock, this could overwrite the report of the next holder.
             if was_due is None or lease is None or not self._lease.live:
                 return
-            if self._advanced_mark is not None:
-                self._advanced_at = self._time_of(self._advanced_mark)
+            if self._advanced_monotonic is not None:
+                self._advanced_at = self._time_of(self._advanced_monotonic)
             report = Report(
                 state=self._state(),
                 worker=lease.owner,
@@ -194,5 +194,5 @@ class Reporter:
         self._due = due if self._due is None else min(self._due, due)
         self._alarm.ring()
 
-    def _time_of(self, mark: float) -> int:
-        return int(mark + self._skew)
+    def _time_of(self, monotonic_time: float) -> int:
+        return int(monotonic_time + self._skew)
