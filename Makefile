@@ -46,29 +46,32 @@ $(error tox does not work in a directory with a space in its path, and this is "
 endif
 endif
 
-WINDOWS = $(if $(wildcard .tox/.python-windows),windows,$(warning Left out: the Windows tests, which need `.ci/windows install`))
 # The tox environments of `make test-all`. The long ones come first, ordered so that one which waits
 # a lot or has a single process runs beside one which computes. `lowest` and `newest` both run
 # core's own tests, so `core` is left out.
-ALL = lint integration conformance-postgres docs-examples contract-suite $(WINDOWS) lowest browser \
+ALL = lint integration conformance-postgres docs-examples contract-suite lowest browser \
     compat celery postgres newest conformance-sqlite localstores django6 sqlite workspace \
     tasks-py314 mem-py313 mem types docs types-public alone
 # The parts of `make test-release`: each suite's repeats, and the runs that no other tier has.
 REPEATS = integration compat contract-suite docs-examples celery postgres localstores sqlite core \
     mem browser workspace django6-repeats alone
-RELEASE = behaviour behaviour-lowest lowest-others saboteurs conformance $(REPEATS) alone-lowest full-size cluster
+RELEASE = behaviour behaviour-lowest lowest-others saboteurs windows conformance $(REPEATS) \
+    alone-lowest full-size cluster
+PARTS = $(patsubst repeats,$(REPEATS),$(subst $(comma), ,$(or $(LEGS),$(RELEASE))))
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow or repeat)"
 
-# $(call tier,NAME,JOBS,ENVIRONMENTS) runs a tier of tests, and prints a summary.
+# $(call start,TIER) starts a command line that runs a tier of tests.
 # It builds the wheels first, or the environments that start together would each build them.
-define tier
+define start
 @rm -rf .tox/results && mkdir -p .tox/results
 @echo "Building the wheels" && $(BIN)/python .ci/wheelhouse.py build >/dev/null
-@env $$(.ci/tools detect) ALKSTORE_TEST_TIER=$(1) .ci/scratch $(BIN)/python .ci/progress.py \
-    $(BIN)/tox run-parallel --parallel $(or $(JOBS),$(2)) --parallel-no-spinner \
-    --result-json .tox/results/$@.json $(addprefix -e ,$(call joined,$(3))) $(if $(ARGS),-- $(ARGS)); \
-    status=$$?; $(BIN)/python .ci/total.py && exit $$status
+@env $$(.ci/tools detect) ALKSTORE_TEST_TIER=$(1) .ci/scratch $(BIN)/python
 endef
+tox = $(BIN)/tox run-parallel --parallel $(or $(JOBS),$(1)) --parallel-no-spinner \
+    --result-json .tox/results/$@.json
+# $(call tier,TIER,JOBS,ENVIRONMENTS) runs a tier of tests, and prints a summary.
+tier = $(call start,$(1)) .ci/progress.py $(call tox,$(2)) $(addprefix -e ,$(call joined,$(3))) \
+    $(if $(ARGS),-- $(ARGS)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
 comma := ,
 joined = $(shell echo $(1) | tr " " ,)
 
@@ -99,8 +102,13 @@ test: $(VENV)/.dev ## Lint, check types and run every wheel's quick tests
 test-all: $(VENV)/.dev ## Also run the slow tests, conformance, the other versions and the docs, as CI does
 	$(call tier,all,2,$(or $(LEGS),$(ALL)))
 
-test-release: $(VENV)/.dev ## Run all other tests, or parts of them as in LEGS=repeats,full-size
-	$(call tier,release,2,$(patsubst repeats,$(REPEATS),$(subst $(comma), ,$(or $(LEGS),$(RELEASE)))))
+test-release: $(VENV)/.dev ## Run all other tests that have yet to pass, or parts as in LEGS=repeats,cluster
+ifeq ($(ARGS),)
+	$(call start,release) .ci/release_tests.py --parts $(call joined,$(RELEASE)) \
+	    --run $(call joined,$(PARTS)) -- $(call tox,2)
+else # Options can change what a test does, so such a run is not recorded.
+	$(call tier,release,2,$(PARTS))
+endif
 
 simulate: $(VENV)/.dev ## Simulate random applications and faults for a minute, or as in ARGS="--seconds 600"
 	PYTHONPATH=packages/core/tests/integration $(BIN)/python -m simulator $(ARGS)

@@ -70,8 +70,16 @@ def follow(process: subprocess.Popen[bytes]) -> int:
             print(f"[{minutes}:{seconds:02}] {describe()}", flush=True)
 
 
-if __name__ == "__main__":
-    command = subprocess.Popen(sys.argv[1:])
+def run(command: list[str], environment: dict[str, str] | None = None) -> int:
+    """Run a command, print the progress until it ends, and return its exit status."""
+    process = subprocess.Popen(command, env=environment)
     # Ctrl-C reaches the command too, which needs time to stop its servers.
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    sys.exit(follow(command))
+    handler = signal.signal(signal.SIGINT, signal.SIG_IGN)
+    try:
+        return follow(process)
+    finally:
+        signal.signal(signal.SIGINT, handler)
+
+
+if __name__ == "__main__":
+    sys.exit(run(sys.argv[1:]))

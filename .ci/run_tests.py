@@ -1,4 +1,4 @@
-"""Run pytest for one tox environment, once per path: the packages' `conftest` modules clash.
+"""Run pytest for one tox environment, once per suite: the packages' `conftest` modules clash.
 
     python .ci/run_tests.py NAME [options] PATH... -- [pytest options]
 
@@ -44,6 +44,11 @@ def select(path: Path, text: str | None) -> list[Path]:
     return [path] if text.startswith("mark.") and tests != matches else tests
 
 
+def suite_of(path: Path) -> Path:
+    """Return the folder of the suite that has this file or folder."""
+    return next(p for p in (path, *path.parents) if p.name in {"tests", *SEPARATE_SUITES})
+
+
 def selection(options: argparse.Namespace) -> tuple[str, str | None]:
     """Return the marker expression of an environment, and a text that its test files contain."""
     if options.alone:  # None of these tests is quick.
@@ -84,7 +89,7 @@ def run(command: list[str | Path], name: str) -> int:
 
 
 def main() -> int:
-    """Run every path; fail if any run fails or if no test was selected at all."""
+    """Run every suite; fail if any run fails or if no test was selected at all."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("name")
     only = parser.add_mutually_exclusive_group()
@@ -100,23 +105,25 @@ def main() -> int:
     # Each further process collects the tests again, which a quick run does not make up for.
     processes = 0 if options.alone or options.tier == "quick" else 2
     statuses = set()
+    suites: dict[Path, list[Path]] = {}
     for path in options.paths:
-        tests = select(ROOT / path, text)
+        suites.setdefault(suite_of(ROOT / path), []).extend(select(ROOT / path, text))
+    for suite, tests in suites.items():
         if not tests:
             continue
-        part = path.parent.name if path.name == "tests" else path.stem
-        name = f"{options.name}-{part}" if len(options.paths) > 1 else options.name
+        part = suite.parent.name if suite.name == "tests" else suite.name
+        name = f"{options.name}-{part}" if len(suites) > 1 else options.name
         command = [
             *(sys.executable, "-m", "pytest", "-q", "-m", marks),
             *(f"-n{processes}", "--dist=worksteal"),
             *("-o", f"pythonpath={ROOT / '.ci'}"),
-            *("-p", "frozen_heap", "-p", "progress", "-p", "repeat_cases"),
+            *("-p", "frozen_heap", "-p", "progress", "-p", "repeat_cases", "-p", "resume"),
             f"--config-file={ROOT / 'pyproject.toml'}",
             f"--rootdir={ROOT}",
             *tests,
             *sys.argv[split + 1 :],
         ]
-        os.environ["TESTS_LAZY_GC"] = "" if options.alone or ROOT / path in CHECK_EXITS else "1"
+        os.environ["TESTS_LAZY_GC"] = "" if options.alone or suite in CHECK_EXITS else "1"
         statuses.add(run(command, name))
     if options.tier == "release":
         statuses.add(0)  # Not every suite has repeats.

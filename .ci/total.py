@@ -30,8 +30,16 @@ def counts(path: Path) -> tuple[int, int, int]:
     return passed, failed, skipped
 
 
-def slowest() -> list[str]:
-    """Describe the test functions that took longest, with their cases and fixtures."""
+def environments() -> dict[str, Any]:
+    """Return what tox has reported about each environment."""
+    found = {}
+    for path in sorted(RESULTS.glob("*.json")):
+        found |= json.loads(path.read_bytes())["testenvs"]
+    return found
+
+
+def print_slowest() -> None:
+    """List the test functions that took longest, with their cases and fixtures."""
     times = defaultdict(list)
     for path in RESULTS.glob("*.xml"):
         for case in ET.parse(path).iter("testcase"):  # noqa: S314 - our own pytest wrote it
@@ -39,7 +47,9 @@ def slowest() -> list[str]:
             function = case.get("name", "").partition("[")[0]
             times[f"{path.stem}: {module}.{function}"].append(float(case.get("time", 0)))
     ranked = sorted(times.items(), key=lambda item: -sum(item[1]))[:SLOWEST]
-    return [f"{sum(each):7.1f} s {len(each):4} cases  {name}" for name, each in ranked]
+    lines = [f"{sum(each):7.1f} s {len(each):4} cases  {name}" for name, each in ranked]
+    if lines:
+        print("Slowest tests:", *lines, sep="\n")
 
 
 def retried() -> list[str]:
@@ -51,11 +61,13 @@ def retried() -> list[str]:
     ]
 
 
-def print_measurements() -> None:
-    """Print what tests have passed to `record_testsuite_property` under the name "measured"."""
-    for path in sorted(RESULTS.glob("*.xml")):
-        for each in ET.parse(path).iterfind(".//property[@name='measured']"):  # noqa: S314 - our own pytest wrote it
-            print(f"Measured in {path.stem}: {each.get('value')}")
+def measurements() -> list[str]:
+    """Return what tests have passed to `record_testsuite_property` under the name "measured"."""
+    return [
+        f"Measured in {path.stem}: {each.get('value')}"
+        for path in sorted(RESULTS.glob("*.xml"))
+        for each in ET.parse(path).iterfind(".//property[@name='measured']")  # noqa: S314 - our own pytest wrote it
+    ]
 
 
 def left_out(environments: dict[str, Any]) -> list[str]:
@@ -74,41 +86,36 @@ def left_out(environments: dict[str, Any]) -> list[str]:
     ]
 
 
-def failures(legs: dict[str, Any]) -> dict[str, list[str]]:
-    """Return the failed environments, each with the last lines of its failed commands."""
-    return {
-        name: [
-            line
-            for command in leg.get("test", [])
-            if command["retcode"]
-            for line in (command["output"] + command["err"]).splitlines()[-LINES:]
-        ]
-        for name, leg in legs.items()
-        if not leg.get("result", {}).get("success", True)
-    }
+def remarks(environments: dict[str, Any]) -> list[str]:
+    """Describe what was measured and what was left out."""
+    return [*measurements(), *(f"Left out: {line}" for line in left_out(environments))]
+
+
+def print_failures(legs: dict[str, Any]) -> bool:
+    """Print the last lines of each failed command, and return whether an environment has failed."""
+    broken = [name for name, leg in legs.items() if not leg.get("result", {}).get("success", True)]
+    for name in broken:
+        print(f"{name:32} FAILED")
+        for command in legs[name].get("test", []):
+            if command["retcode"]:
+                for line in (command["output"] + command["err"]).splitlines()[-LINES:]:
+                    print(f"    {line}")
+    return bool(broken)
 
 
 def main() -> int:
     """Print one line per tox environment, then the total."""
-    if lines := slowest():
-        print("Slowest tests:", *lines, sep="\n")
+    print_slowest()
     legs = {path.stem: counts(path) for path in sorted(RESULTS.glob("*.xml"))}
     for name, (passed, failed, skipped) in legs.items():
         if passed or failed or skipped:
             print(f"{name:32} {passed:6} passed {failed:4} failed {skipped:4} skipped")
-    print_measurements()
-    environments = {}
-    for path in sorted(RESULTS.glob("*.json")):
-        environments |= json.loads(path.read_bytes())["testenvs"]
-    broken = failures(environments)
-    for name, lines in broken.items():
-        print(f"{name:32} FAILED")
-        for line in lines:
-            print(f"    {line}")
+    reported = environments()
+    broken = print_failures(reported)
     for name in retried():
         print(f"FLAKY, passed only on retry: {name}")
-    for line in left_out(environments):
-        print(f"Left out: {line}")
+    for line in remarks(reported):
+        print(line)
     passed, failed, skipped = (
         (sum(c) for c in zip(*legs.values(), strict=True)) if legs else (0, 0, 0)
     )
@@ -117,7 +124,7 @@ def main() -> int:
         print("No test was selected. `slow` ones need `make test-all`, and `make test-release`")
         print("runs only a suite's repeats.")
     print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
-    return 1 if failed or broken or is_empty or not (passed or environments) else 0
+    return 1 if failed or broken or is_empty or not (passed or reported) else 0
 
 
 if __name__ == "__main__":

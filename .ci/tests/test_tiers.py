@@ -4,6 +4,7 @@ import configparser
 import itertools
 import os
 import re
+import subprocess
 import sys
 from argparse import Namespace
 from pathlib import Path
@@ -39,7 +40,7 @@ def sections():
 
 def listed(variable):
     """Return the environments in a variable of the Makefile."""
-    text = (ROOT / "Makefile").read_text().replace("\\\n", "").replace("$(WINDOWS)", "windows")
+    text = (ROOT / "Makefile").read_text().replace("\\\n", "")
     words = set(re.search(rf"^{variable} = (.*)", text, re.MULTILINE)[1].split())
     return words - {"$(REPEATS)"} | listed("REPEATS") if "$(REPEATS)" in words else words
 
@@ -89,13 +90,21 @@ def test_every_test_with_a_full_size_runs_at_it():
         for path in ROOT.glob("packages/*/tests/**/test_*.py")
         if path.parent.name != "compat" and scales.search(path.read_text())
     }
-    assert files == set(re.findall(r"\S+\.py", sections()["full-size"]["commands"]))
+    assert files == set(re.findall(r"\S+\.py", sections()["full-size"]["files"]))
 
 
-def test_each_target_names_its_tier():
-    """With the wrong tier, a target would pass without most of its tests."""
-    calls = re.findall(r"\n([\w-]+):.*\n\t\$\(call tier,(\w+)", (ROOT / "Makefile").read_text())
-    assert dict(calls) == {"test": "quick", "test-all": "all", "test-release": "release"}
+@pytest.mark.parametrize("arguments", ["", "-x"])
+@pytest.mark.parametrize(
+    ("target", "tier"), [("test", "quick"), ("test-all", "all"), ("test-release", "release")]
+)
+def test_each_target_names_its_tier(target, tier, arguments):
+    """With the wrong tier, a target would pass without most of its tests. Only a release run
+    without pytest options records its results.
+    """
+    command = ["make", "--dry-run", "--old-file=.venv/.dev", target, f"ARGS={arguments}"]
+    printed = subprocess.check_output(command, cwd=ROOT, text=True)
+    assert [tier] == re.findall(r"ALKSTORE_TEST_TIER=(\w+)", printed)
+    assert ("release_tests.py" in printed) == (tier == "release" and not arguments)
 
 
 def test_ci_runs_every_python():
@@ -151,6 +160,19 @@ def test_a_failed_test_fails_each_tier(run_main, tier):
 def test_only_repeats_may_be_missing(run_main, tier, status):
     """A run that selects no test fails, unless it looks for a suite's repeats."""
     assert run_main(tier, status=run_tests.NONE_SELECTED).status == status
+
+
+def test_files_of_one_suite_share_a_run(monkeypatch):
+    """Files of one suite run together, so that they keep both processes busy."""
+    runs = {}
+    monkeypatch.setattr(run_tests, "run", lambda command, name: runs.update({name: command}) or 0)
+    monkeypatch.setenv("TESTS_LAZY_GC", "inherited")
+    files = re.findall(r"\S+\.py", sections()["full-size"]["files"])
+    monkeypatch.setattr(sys, "argv", ["", "full", "--tier", "all", *files, "--"])
+    assert run_tests.main() == 0
+    assert list(runs) == ["full-integration", "full-postgres", "full-sqlite"]
+    given = [word for command in runs.values() for word in command if isinstance(word, Path)]
+    assert given == [ROOT / file for file in files]
 
 
 def test_timing_tests_run_one_at_a_time(run_main):

@@ -22,7 +22,7 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # The same environments as `.ci/run`, from the Makefile's list. The job `windows` replaces Wine.
+  # The same environments as `.ci/run`, from the Makefile's list.
   all:
     runs-on: ubuntu-latest
     timeout-minutes: 90
@@ -129,7 +129,7 @@ jobs:
 
   repeats:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
         with:

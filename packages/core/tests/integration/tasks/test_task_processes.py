@@ -105,6 +105,7 @@ async def _concurrency_limit(fleet):
     assert busy / (3 * (steps[-1][0] - steps[0][0])) >= UTILIZATION
 
 
+@(pytest.mark.alone if FULL else pytest.mark.slow)  # For the higher utilization.
 @pytest.mark.repeat_on("pgbouncer")
 @pytest.mark.realtime
 @pytest.mark.repeat_on("sqlite")

@@ -136,6 +136,7 @@ async def test_messages_are_handled_once_and_in_order_under_kills(fleet, monkeyp
 
 
 @pooled_at_full_size
+@(pytest.mark.alone if FULL else pytest.mark.slow)  # At full size, it checks the delays too.
 @pytest.mark.repeat_on("sqlite")
 async def test_signals_and_children_resume_a_job_that_is_suspending(fleet):  # noqa: F811
     """Several worker processes run jobs that each wait for a signal and a child. The signal may
