@@ -54,8 +54,6 @@ class Form:
     drivers: tuple = POSTGRES
     tables: tuple = ("missing", "present")
     positions: tuple = ("later",)
-    waits: bool = False
-    """Whether calls spend seconds waiting, so that the releases can run at the same time."""
     is_rejected: bool = False
 
     @property
@@ -195,21 +193,20 @@ HOSTING = {
 }
 SCARCE_OR_SLOW = {
     "shared engine": Form(PLAIN, engine={"pool_size": 5}, drivers=SHARING, positions=BOTH),
-    "shared pool of one": Form(PLAIN, engine=ONE, drivers=SHARING, positions=BOTH, waits=True),
-    "pooler of one": Form(_at("127.0.0.1:{single}"), positions=BOTH, waits=True),
+    "shared pool of one": Form(PLAIN, engine=ONE, drivers=SHARING, positions=BOTH),
+    "pooler of one": Form(_at("127.0.0.1:{single}"), positions=BOTH),
     "Cloud SQL pooler of one": Form(
-        _at("", "?host={cloudsql_single}"), drivers=FEW, tables=("present",), waits=True
+        _at("", "?host={cloudsql_single}"), drivers=FEW, tables=("present",)
     ),
-    "slow server": Form(_at("127.0.0.1:{slow}"), drivers=FEW, waits=True),
-    "slow other address": Form(_at("127.0.0.1:{slow}"), PLAIN, drivers=FEW[:2], waits=True),
+    "slow server": Form(_at("127.0.0.1:{slow}"), drivers=FEW),
+    "slow other address": Form(_at("127.0.0.1:{slow}"), PLAIN, drivers=FEW[:2]),
     "slow shared engine": Form(
-        _at("127.0.0.1:{slow}"), engine={"pool_size": 5}, drivers=SHARING[2:], waits=True
+        _at("127.0.0.1:{slow}"), engine={"pool_size": 5}, drivers=SHARING[2:]
     ),
     "silent first pooler": Form(
         _at("127.0.0.1:{silent},127.0.0.1:{pooled}", "?connect_timeout=3"),
         _at("127.0.0.1:{pooled}"),
         drivers=FEW[:1],
-        waits=True,
     ),
 }
 FILES = {
