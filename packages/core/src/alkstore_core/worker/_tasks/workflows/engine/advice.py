@@ -1,4 +1,4 @@
-"""What a remedy that changes the name of a checkpoint means for the jobs that have saved it."""
+"""Parts of error messages that warn how a suggested code change would affect existing jobs."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ EARLIER_SUCCESSOR: Final = (
 
 
 def other_kind(saved_kind: str) -> str:
-    """Describe a checkpoint that cannot use the value which another kind has saved."""
+    """Return the error text for a value that was saved by another kind of checkpoint."""
     return (
         f"its value was saved by a {saved_kind}; give it another name only if it is other work, "
         "because unfinished jobs then run it too, and otherwise undo the change"

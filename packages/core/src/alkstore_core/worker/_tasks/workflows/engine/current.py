@@ -9,4 +9,4 @@ from typing import Any, Final
 inside: Final[ContextVar[Any]] = ContextVar("alkstore_checkpoint", default=None)
 """The `Checkpoint` or `ForkBranch` in which the current code runs, or `None` outside both."""
 tick: Final = itertools.count(1).__next__
-"""Returns increasing numbers, which tell the order of two events in this process."""
+"""Returns a larger number on each call, to compare the order of events in this process."""

@@ -1,4 +1,4 @@
-"""Tell whether one exception stems from another."""
+"""Check whether one exception was caused by another."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def wraps(outer: BaseException | None, error: BaseException | None) -> bool:
 
 
 def contains(outer: BaseException | None, error: BaseException | None) -> bool:
-    """Return whether `outer` is `error`, or a group that has it."""
+    """Return whether `outer` is `error`, or an exception group that contains it."""
     if isinstance(outer, BaseExceptionGroup):
         return any(contains(inner, error) for inner in outer.exceptions)
     return outer is error

@@ -1,6 +1,7 @@
-"""Tell the finalizers that the garbage collector calls from the code that it has interrupted.
+"""Detect whether the current code is a finalizer that the garbage collector has called.
 
-They run in that code's thread and context, although the garbage may come from any other job.
+A finalizer runs in the thread and context of whatever code the collector interrupted, although its
+object may belong to another job.
 """
 
 from __future__ import annotations

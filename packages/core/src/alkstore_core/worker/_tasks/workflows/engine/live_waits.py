@@ -25,11 +25,11 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 
 PAUSE_S: Final = 0.02
-"""The least real seconds between two reads. All running workflows share one channel."""
+"""Real seconds to pause after a notification, because all running workflows share one channel."""
 
 
 class LiveWaits:
-    """The waits of one run, on one event loop. After `arm`, it calls `notify` when `is_due`."""
+    """Watches one run's waits. Once armed, it calls `notify` whenever a wait may have ended."""
 
     def __init__(self, workflow: RunState, notify: Callable[[], None]) -> None:
         self._workflow = workflow
@@ -47,7 +47,7 @@ class LiveWaits:
         """Note that a checkpoint has begun to wait."""
         self._expect(point)
         if any(point.wait[1:]) and self._listener is not None:
-            self._is_notified = True  # Its notification may have come before it waited.
+            self._is_notified = True  # Its notification may have arrived before the wait began.
 
     def arm(self) -> None:
         """Set the timer, and listen for signals and children if a checkpoint waits for them."""
@@ -60,7 +60,7 @@ class LiveWaits:
             self._listener = self._start(self._listen)
 
     def close(self) -> None:
-        """Undo `arm`."""
+        """Cancel the timer and the listener that `arm` started."""
         for task in filter(None, (self._timer, self._listener)):
             task.cancel()
         self._timer, self._listener, self._armed_for = None, None, math.inf
@@ -70,7 +70,7 @@ class LiveWaits:
         return self._is_notified or self._store.mark() >= self._due
 
     async def ended(self, points: Sequence[Checkpoint]) -> list[Checkpoint]:
-        """Return those of the waiting checkpoints whose time, signal or children have come."""
+        """Return the checkpoints in `points` whose wait is over."""
         workflow = self._workflow
         self._due, self._has_events, self._is_notified = math.inf, False, False
         self._armed_for = math.nan
@@ -87,7 +87,7 @@ class LiveWaits:
                 workflow.checked_at = await records.store.now()
             return await unfinished(records, counts, workflow.checked_at, self._hints)
 
-        # Take the time first, so that no deadline overtakes a signal that the read has missed.
+        # Read the clock first, so that a deadline cannot beat a signal that this read has missed.
         now, ended = self._store.mark(), []
         running = await points[0].on_store(read) if signals or counts or topics else ()
         for point in points:
@@ -109,7 +109,7 @@ class LiveWaits:
         self._woke_at = self._store.mark()
 
     def extend_timeout(self, busy_since: Iterable[float]) -> None:
-        """Restart the task's timeout after a wait, as a new run would, except for older work."""
+        """Restart the task's timeout from the last wait's end, or the earliest `busy_since`."""
         run = self._workflow.run
         if run.timeout and not run.cause and run.ends_at < self._woke_at + run.timeout:
             run.ends_at = max(run.ends_at, min([self._woke_at, *busy_since]) + run.timeout)
@@ -118,13 +118,13 @@ class LiveWaits:
     def _expect(self, point: Checkpoint) -> None:
         self._due = min(self._due, point.wakes_at)
         if any(point.wait[1:]):
-            # No notification is sent when a child expires, or by a worker of an older release.
+            # Poll as well, because an expiring child or an older worker sends no notification.
             self._due, self._has_events = min(self._due, self._store.mark() + CHECK_S), True
 
     def _start(self, work: Callable[[Records], Coroutine[Any, Any, None]]) -> asyncio.Task[None]:
         async def run() -> None:
             store = self._store.original if isinstance(self._store, JoinedStore) else self._store
-            with contextlib.suppress(AlkstoreError):  # The next periodic read reports it.
+            with contextlib.suppress(AlkstoreError):  # The next periodic read reports the error.
                 await stores.call(store, work)
 
         # The empty context keeps the task from being tracked as a branch.

@@ -1,8 +1,8 @@
 """Save the order of a job's set arguments in the transactions of its `once` calls.
 
-A task may number those calls in a loop over a set, so no marker may commit without the order. Only
-the application knows which of its transactions commit. Each therefore adds a copy of the order
-unless it can see one. A single key would make concurrent transactions wait for each other.
+A task may number those calls in a loop over a set, so a `once` marker must never commit without the
+order. Only the application knows which of its transactions commit, so each transaction adds its own
+copy of the order unless it can see one. A shared key would make them wait for each other.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ if TYPE_CHECKING:
 
 ONCE_COPY: Final = f"{SETS_PART}once-"
 SPARE_BYTES: Final = 2**20
-"""How much a run writes in copies rather than risk a serialization conflict by looking for one."""
+"""The bytes of copies that a run writes before it risks a serialization conflict to find one."""
 
 
 class OnceOrders:
-    """The `once` calls of a run that began with `markers`. With stable sets, it has no `sets`."""
+    """The `once` calls of one run. `sets` is `None` if the run has stable sets."""
 
     def __init__(self, sets: SetArguments | None, markers: dict[str, dict[str, Any]]) -> None:
         self._sets, self._known = sets, markers
@@ -39,7 +39,7 @@ class OnceOrders:
         self._is_overtaken = False
 
     async def add(self, context: JobContext, tx: Transaction, marker: RecordWrite) -> bool:
-        """Like `Transaction.add`, but save the orders with a new marker."""
+        """Like `Transaction.add`, but also save the sets' orders if the marker is new."""
         if self._is_overtaken:
             context.start_over()
         is_known = marker.key in self._known
@@ -49,8 +49,9 @@ class OnceOrders:
             if orders:
                 await self._save(context.ref, tx, marker, orders)
             return True
-        # If an overlapping delivery has committed the marker, its name may stand for another item.
-        # One that is not committed is from an earlier attempt in a test's outer transaction.
+        # If an overlapping delivery has committed the marker, its name may refer to another item
+        # there, so start over. An uncommitted marker comes from an earlier attempt inside a test's
+        # outer transaction.
         if (
             not is_known
             and await tx.ask_outside(lambda s: s.get_records((marker.key,))) is not False
@@ -60,7 +61,7 @@ class OnceOrders:
         return False
 
     async def _save(self, ref: str, tx: Transaction, marker: RecordWrite, orders: Orders) -> None:
-        # A run only adds orders, so their number identifies them.
+        # A run only ever adds orders, so their count identifies the current collection.
         prefix = f"{layout.steps(ref)}{ONCE_COPY}{self._run}-{len(orders)}-"
         if not (prefix in self._written and await self._is_visible(tx, prefix)):
             self._written.add(prefix)

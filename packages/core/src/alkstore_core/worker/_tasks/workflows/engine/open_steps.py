@@ -1,8 +1,8 @@
 """Keep track of the steps whose writes the job commits only after they have returned.
 
-The value of such a step is saved at once, to keep its place among the checkpoints, but with
-a flag. The flag is removed after the commit. A run that ends before that fails the job, and so does
-one that finds a flag after a crash. The value is then deleted, so that a redrive repeats the step.
+Such a step's value is saved at once, to keep its place among the checkpoints, with an `uncommitted`
+flag that is removed after the commit. The job fails if a run ends before the commit, or finds a
+flag that a crash left behind. The value is then deleted, so that a redrive repeats the step.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _FLAG: Final = ', "uncommitted": true}'
 
 
 class OpenSteps:
-    """The flagged values of one job."""
+    """The step values of one job that are flagged as `uncommitted`."""
 
     def __init__(self) -> None:
         self._own: dict[str, tuple[RecordWrite, list[LateCommit]]] = {}
@@ -44,17 +44,17 @@ class OpenSteps:
     def take_committed(
         self, saved: Mapping[str, StoredRecord | RecordWrite], *, is_over: bool
     ) -> list[RecordWrite]:
-        """Return the records that replace the flagged ones in `saved` after a commit."""
+        """Return unflagged records for the steps in `saved` whose writes have been committed."""
         writes = []
         for key, (write, commits) in list(self._own.items()):
             if key in saved and all(c.is_committed or (is_over and c.stays_open) for c in commits):
                 self._own.pop(key, None)
-                if saved[key].version == write.version:  # Otherwise it is another delivery's.
+                if saved[key].version == write.version:  # Otherwise another delivery saved it.
                     writes.append(write)
         return writes
 
     def failure(self, *, may_commit: bool) -> Fail | None:
-        """Return the job's error if a step's writes are lost. `may_commit` excuses open ones."""
+        """Return an error if a step's writes are lost. `may_commit` allows open transactions."""
         for stored in self._found:
             return _failure(stored, "its run was interrupted, so check whether that has committed")
         for write, commits in list(self._own.values()):
@@ -68,7 +68,8 @@ class OpenSteps:
         """Make the settlement that ends a job delete the values that are still flagged."""
         flagged = {each.key: each.version for each in self._found}
         flagged |= {key: write.version for key, (write, _) in self._own.items()}
-        # The records of a wait that has not begun would keep a redrive from repeating the step.
+        # Also drop the records of a wait that followed the step but never began, because they would
+        # keep a redrive from repeating the step.
         dropped = (*flagged, ".until", ".waited")
         return settlement._replace(
             records=[each for each in settlement.records if not each.key.endswith(dropped)],

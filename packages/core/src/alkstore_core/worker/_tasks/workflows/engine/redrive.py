@@ -18,7 +18,7 @@ class Failures(Generic[P]):
 
     def __init__(self) -> None:
         self.raised: list[P] = []
-        """Every checkpoint that has failed for good, whether or not the function acted on it."""
+        """Every checkpoint that has failed permanently, whether or not the function acted on it."""
         self._last: list[P] = []
 
     def entered(self, point: P) -> None:  # noqa: ARG002

@@ -1,6 +1,6 @@
-"""The questions that the engine asks wherever the decorators of a task differ.
+"""The interface through which the engine handles differences between the task decorators.
 
-Each decorator has a subclass of `Workflow` that answers them, and `selection.py` chooses it.
+Each decorator has a subclass of `Workflow` that implements it, and `selection.py` chooses one.
 """
 
 # ruff: noqa: B027 - some methods do nothing by default.
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-# The modules of these two classes import this one.
+# The real classes cannot be imported, because their modules import this one.
 Checkpoint: TypeAlias = Any
 ForkBranch: TypeAlias = Any
 
@@ -66,7 +66,7 @@ class Rules(ABC):
 
     @abstractmethod
     async def run_checkpoint(self, point: Checkpoint, work: Callable[[], Awaitable[T]]) -> T:
-        """Return `await work()`, which gives a checkpoint's outcome."""
+        """Return `await work()`, which produces the checkpoint's outcome."""
 
     @abstractmethod
     def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
@@ -82,7 +82,7 @@ class Rules(ABC):
 
     @abstractmethod
     def differs(self, point: Checkpoint, problem: str) -> None:
-        """Like `mismatch`, but return if the application has declared this checkpoint's change."""
+        """Like `mismatch`, but return normally if `job.changed` names this checkpoint."""
 
     @abstractmethod
     def report_loser(self, problem: str) -> None:
@@ -100,18 +100,18 @@ class Rules(ABC):
 
     @abstractmethod
     async def run_branch(self, branch: ForkBranch, function: Callable[[], Any]) -> None:
-        """Call a branch's function, and give the branch its value or its error."""
+        """Call a branch's function, and set `branch.value` or `branch.error`."""
 
     @abstractmethod
     def check_end(self, error: BaseException | None) -> None:
         """Set or replace `ending`, now that the task function has returned or raised `error`."""
 
     def replay_step(self, name: str, call: Callable[..., Any]) -> tuple[Any] | None:  # noqa: ARG002
-        """Pass a saved step outside branches by a shortcut, if there is one. Return its value."""
+        """Return `(value,)` if a fast path can replay this step outside a fork, else `None`."""
         return None
 
     def check_new(self, point: Checkpoint) -> None:
-        """End the run if a checkpoint must not wait, have an effect or save an outcome here."""
+        """End the run if this checkpoint is not allowed to wait, have an effect or be saved yet."""
 
     def has_saved_ahead(self) -> bool:
         """Return whether the function is known to have saved checkpoints still to replay."""
@@ -124,18 +124,18 @@ class Rules(ABC):
         """Note that the caller is about to execute SQL through SQLAlchemy or Django."""
 
     def allow_writes(self) -> None:
-        """Note that `job.once` has returned true, so that a replay may skip the next writes."""
+        """Allow writes outside steps, because `job.once` has returned true and guards them."""
 
     def drop_reporter(self) -> Callable[[], None] | None:
-        """Return what to call if a checkpoint is never awaited. It is kept only until then."""
+        """Return a callback that reports a checkpoint as never awaited, or `None`."""
         return None
 
     def allow_yield(self) -> None:
         """Note that `job.progress` is about to yield to the event loop."""
 
     def declare_changes(self, names: Sequence[str]) -> None:
-        """Take the arguments of `job.changed`."""
+        """Record the checkpoint names that were passed to `job.changed`."""
 
     def undoing(self, resets: Sequence[Checkpoint], *, is_dead: bool) -> list[RecordWrite]:  # noqa: ARG002
-        """Return more records to store, because a redrive or a retry will resume `resets`."""
+        """Return extra records to store because a redrive or a retry will rerun `resets`."""
         return []

@@ -1,12 +1,12 @@
 """Save the order of the sets in a job's arguments, from its first checkpoint or `once` on.
 
-Nothing says in advance whether a job of an `App.task` will reach a checkpoint, so it gets built-in
-sets. Its first checkpoint saves their order, which `replayed_sets.py` gives to later runs.
+It is not known in advance whether a job of an `App.task` will reach a checkpoint, so it gets
+built-in sets. Its first checkpoint saves their order, which `replayed_sets.py` gives to later runs.
 
 A built-in set can reorder its items when it changes, so the next checkpoint then saves another
-order. Each checkpoint also notes a checksum of the items, from which a replay works out what `pop`
-has returned. Starting the run over with stable sets would be simpler, but would free the job's lock
-and repeat its code, even if it never needs a replay.
+order. Each checkpoint also saves a checksum of the items, from which a replay works out what `pop`
+returned. Restarting the run with stable sets would be simpler, but would release the job's lock and
+repeat its code, even if the job never needs a replay.
 """
 
 from __future__ import annotations
@@ -35,14 +35,14 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 
 Orders: TypeAlias = dict[str, list[int]]
-"""The positions of a set's items among the sorted ones.
+"""The iteration order of each set, as indexes into its sorted items.
 
-The key is the set's path in the arguments. For a later order, the set's checksum and the position
-of the checkpoint that saw it follow.
+The key is the set's path in the arguments. For the order after a change, the key also has the set's
+checksum and the position of the checkpoint that saw the change.
 """
 
 MAX_RECORDS: Final = 20
-"""How often a run saves orders. A set that grows at every step would otherwise fill the store."""
+"""The most times that a run saves orders. A set that grows at every step could fill the store."""
 MAX_SETS: Final = 10
 """How many sets are watched for changes. Their checksums are in each record of a checkpoint."""
 LARGE_SET: Final = 1000
@@ -90,7 +90,7 @@ class _Watched:
         return bool(removed) and not follows_first_order and len(self._saved) <= MAX_RECORDS
 
     def unexpected_order(self) -> list[int] | None:
-        """Update `checksum`, and return the set's order if a replay would assume another."""
+        """Update `checksum`. Return the set's order if a replay would assume a different one."""
         order = list(self._items)
         if self.checksum is not None and order == self._order:
             return None
@@ -109,12 +109,12 @@ class SetArguments:
         self.orders: Orders = {}
         self._sets: dict[str, _Watched] = {}
         self._once_sets: dict[str, _Watched] = {}
-        """The same sets. A checkpoint must also notice a change that `once` has not saved."""
+        """Separate watchers for `once`, so that a checkpoint still notices every change."""
         self._saved: set[str] = set()
         self._records = self._once_orders = self._once_calls = 0
         self._has_lost_track = False
         self.hash = 0
-        """Equal in two runs whose items have the same hashes, so that their sets behave alike."""
+        """A hash of all items. If it is equal in two runs, their sets have the same order."""
         self._noted: list[Iterable[Any]] = []
 
     def all_orders_vary(self) -> bool:
@@ -128,7 +128,8 @@ class SetArguments:
     def _note(self, path: str, items: Any) -> Any:
         if not is_unstable(items):
             return items
-        # Lay the set out like a stable one, so that with equal hashes, `a - b` has the same order.
+        # Rebuild the set the way a stable set is built, so that a derived set such as `a - b` has
+        # the same order in a replay whose items have the same hashes.
         copy = set(items)
         if isinstance(items, set):
             items.clear()
@@ -144,7 +145,7 @@ class SetArguments:
         return items
 
     def enter(self, point: Checkpoint, position: int) -> None:
-        """Look at the sets as the function enters a checkpoint, before another branch can run."""
+        """Record the sets' state when a checkpoint is entered, before another branch can run."""
         sums = point.fields["sets"] = {}
         for path, watched in list(self._sets.items()):
             try:
@@ -158,9 +159,9 @@ class SetArguments:
                 self.orders[f"{path} {watched.checksum} {position}"] = order
 
     def enter_once(self, context: JobContext, number: int) -> tuple[dict[str, Any], Orders]:
-        """Like `enter`. Return the value of the call's marker, and the orders to save.
+        """Like `enter`, for a `once` call. Return its marker's value and the orders to save.
 
-        `number` is the one that an earlier run has given this call, or 0.
+        `number` is the number that an earlier run gave this call, or 0.
         """
         self._once_calls = max(self._once_calls + 1, number)
         states: dict[str, Any] = {}
@@ -195,7 +196,7 @@ class SetArguments:
         else:
             key = f"{layout.steps(point.ref)}{SETS_PART}{number}"
             write = record(key, new, point.workflow.task.status_ttl, point.ref)
-            # A concurrent checkpoint of this run may have taken the number, for fewer orders.
+            # A concurrent checkpoint of this run may have stored this record with fewer orders.
             stored: Orders = json.loads((await point.add(write)).value)
             if any(self.orders.get(each) != order for each, order in stored.items()):
                 point.stop(Snooze(0))  # An overlapping delivery of the job has saved its order.

@@ -1,4 +1,4 @@
-"""Call the functions of an async workflow's steps: in a thread if plain, and with a time limit."""
+"""Call a step's function with a time limit, in a thread if the function is not async."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ async def _run(workflow: RunState, call: Callable[[], Any]) -> Any:
             workflow.strays.append(host.strays.add(run.job, returned))
         if run.route.executor.keeps_claim(run):
             if not workflow.is_interrupted():
-                # This was the step's own timeout. The worker's cancellation must wait as well.
+                # The step's own timeout cancelled it. Keep waiting even if the worker cancels too.
                 with contextlib.suppress(asyncio.CancelledError):
                     await asyncio.wrap_future(returned)
             await asyncio.wrap_future(returned)

@@ -1,4 +1,4 @@
-"""Keep the errors of steps and transactions among their job's errors, and in its timeline."""
+"""Record the errors of steps and transactions in their job's error history and timeline."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ async def report_after_commit(point: Checkpoint, error: Exception) -> None:
     """Log and store the error of a transaction that has committed, such as a commit hook's."""
     run = point.workflow.run
     if (point.get("value") or {}).get("worker") != run.job.worker_id:
-        return  # Another worker has taken the job over, and the commit was its own.
+        return  # Another worker has taken the job over and committed the value.
     job = evolve(run.job, attempts=(point.get("tries") or {"count": 0})["count"] + 1)
     failure = describe(error)
     _log.error(
@@ -63,7 +63,7 @@ def _failure_count(point: Checkpoint) -> int:
     """Return how many attempts of the job's steps have failed before."""
     workflow, prefix = point.workflow, f"{layout.steps(point.ref)}{STEP_ATTEMPT_PART}"
     records = {**workflow.saved, **workflow.deferred, **workflow.times}.values()
-    # A step's `tries` leave out its last failure, and release 0.3 has numbered no failures.
+    # `tries` omits a step's final failure, and release 0.3 did not number failures, so use both.
     retried = sum(
         json.loads(each.value)["count"] for each in records if each.key.endswith(".tries")
     )

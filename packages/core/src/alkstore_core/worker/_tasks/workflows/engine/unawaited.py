@@ -1,4 +1,4 @@
-"""Notice a plain function that has called an async one, and could not await it."""
+"""Detect a plain function that has called an async function without awaiting it."""
 
 from __future__ import annotations
 
@@ -36,4 +36,4 @@ def dropped_coroutines() -> Generator[list[str]]:
         try:
             yield dropped
         finally:
-            thread = 0  # Another thread's `catch_warnings` may put `note` back.
+            thread = 0  # Disable `note`, because another thread's `catch_warnings` may restore it.

@@ -119,17 +119,18 @@ def _is_untyped(annotation: Any) -> bool:
 
 
 def _enums(value: object, annotation: Any, warn: Callable[[str, str], None]) -> dict[str, Any]:
-    """Return the field that locates the members which pass as JSON, such as those of a `StrEnum`.
+    """Return the `enums` field, which locates enum members that JSON encodes as plain scalars.
 
-    It lists their classes, and has a compressed text with a character for each key and scalar: the
-    number of its class, or 0. `types` could take a large value over the size limit.
+    The field lists their classes, such as a `StrEnum`. It also has a compressed text with one
+    character for each key and scalar: the number of its class, or 0. The `types` field is not used,
+    because it could take a large value over the size limit.
     """
     names: list[str] = []
     marks: list[str] = []
 
     @functools.cache
     def mark(kind: type) -> str:
-        with contextlib.suppress(CodecError):  # A class that has no importable name gives values.
+        with contextlib.suppress(CodecError):  # If the class cannot be imported, save the value.
             if _prints_values(kind) and _class_named(name := class_name(kind)) is kind:
                 names.append(name)
                 return chr(len(names))
@@ -152,8 +153,8 @@ def _enums(value: object, annotation: Any, warn: Callable[[str, str], None]) -> 
 def _prints_values(kind: type) -> bool:
     """Return whether a class is an enum whose members print like their JSON.
 
-    Releases before 0.7 return that JSON, which programs put into URLs and the names of steps. A
-    member of a `(str, Enum)` would print its class and name there.
+    Releases before 0.7 returned the JSON value, which programs put into URLs and step names. A
+    member of a `(str, Enum)` would put its class and name there instead, so it is not restored.
     """
     with contextlib.suppress(Exception):  # An error in `__str__` must not fail a finished step.
         return issubclass(kind, Enum) and all(
@@ -173,7 +174,7 @@ def _with_enums(value: Any, names: list[str], packed: str) -> Any:
             if "<locals>" in name:  # The step may define the class, and a replay skips it.
                 return scalar
             raise
-        # The JSON equals the member, whose `value` can be something else.
+        # Compare with the member itself, because its `value` can differ from its JSON.
         equal = [each for each in kind if each == scalar] if issubclass(kind, Enum) else []
         return equal[0] if len(equal) == 1 else codec_of(kind).decode(scalar)
 

@@ -25,11 +25,11 @@ class Batcher:
         self._pending: dict[str, RecordWrite] = {}
 
     def queue(self, *writes: RecordWrite) -> None:
-        """Put records into the next batches, in order. The caller must still `add` each."""
+        """Queue records for the next batches, in order. The caller must still `add` each one."""
         self._pending.update((write.key, write) for write in writes)
 
     async def add(self, point: Checkpoint, write: RecordWrite) -> bool:
-        """Create a record. Return false if it may not have been stored, or another has its key."""
+        """Insert a record in a batch. Return false unless it is known to have been inserted."""
         if point.workflow.saved.get(write.key) is write:
             return True
         if len(write.value) > MAX_LENGTH:

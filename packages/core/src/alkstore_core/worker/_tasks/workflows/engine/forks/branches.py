@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 FORKS: Final = frozenset({"map", "parallel", "race"})
 CALLS: Final = frozenset({"step", "transaction", "branch"})
-"""The kinds of checkpoints that call a function. Only `lenient/` saves a whole `branch`."""
+"""The kinds of checkpoint that call a function. Only `lenient/` uses the kind `branch`."""
 CANCELLED: Final = (
     f"was cancelled through asyncio; use job.race or job.using(timeout=...); {MOVED_STEPS}"
 )
@@ -47,15 +47,15 @@ class State(enum.Enum):
     REFUSED = "never going to start, because the job's saved values have reached their limit"
     DONE = "ended"
 
-    __hash__ = object.__hash__  # That of `Enum` is written in Python, and is slow.
+    __hash__ = object.__hash__  # `Enum.__hash__` is written in Python, and is slow.
 
 
 WORKING: Final = State.CALLING, State.AWAITING
-"""The states in which a branch may spend any time, while the others go on."""
+"""The states in which a branch can stay indefinitely while the other branches continue."""
 
 
 class Board:
-    """What an outermost fork shares with the forks inside it."""
+    """The scheduling state that an outermost fork shares with the forks nested in it."""
 
     def __init__(self, point: Checkpoint) -> None:
         self.workflow = workflow = point.workflow
@@ -70,9 +70,9 @@ class Board:
         """When a branch last changed its state."""
         self.waits = LiveWaits(workflow, self.changed.set)
         self.inserted: dict[ForkBranch, None] = {}
-        """The branches at a step that a deploy has put before their saved checkpoints.
+        """The branches that are at a new step, which a deploy has put before their saved ones.
 
-        They keep their turn over that step, so that the saved order still holds.
+        Other branches get no turn until that step has ended, so that the saved order still holds.
         """
         self.is_aborted = False
         """Whether the scheduler has cancelled the branches, and will not wake any."""
@@ -91,7 +91,7 @@ class Board:
         return any(self.states[state] for state in states)
 
     def extend_timeout(self) -> None:
-        """Restart the task's timeout if a wait has ended, except for the running steps."""
+        """Restart the task's timeout if a wait has ended, but give running steps no extra time."""
         busy = (self.states[state] for state in WORKING)
         self.waits.extend_timeout(each.resumed_at for branches in busy for each in branches)
 
@@ -114,10 +114,10 @@ class Fork:
         self.saved = point.get("value")
         self.winner: str | None = self.saved["value"] if self.saved else None
         self.moment: Moment = self.owner.moment if self.owner else Moment(point.started_at)
-        """That of the last branch to finish, at which the next one starts."""
+        """The time on the next branch's clock when it starts: when the last branch finished."""
 
     def new_branch(self, key: str) -> ForkBranch:
-        """Create the branch for one of its functions."""
+        """Create the branch for the function with this key."""
         return ForkBranch(self, key)
 
     def is_undecided(self) -> bool:
@@ -141,7 +141,7 @@ class ForkBranch:
 
     runner: asyncio.Task[None]
     point: Checkpoint
-    """Its current or last checkpoint. At first, that is the one of its fork."""
+    """The branch's current or latest checkpoint. Initially, this is the fork's checkpoint."""
     value: Any = None
     error: Exception | None = None
     is_stopped = False
@@ -158,17 +158,17 @@ class ForkBranch:
         self.fork, self.key, self.name = fork, key, f"{fork.point.name}/{key}"
         self.board, self.workflow = fork.board, fork.point.workflow
         self.path: dict[Fork, str] = {**(owner.path if owner else {}), fork: key}
-        """The forks that it is inside, each with the key of its side."""
+        """The enclosing forks, outermost first, each with the key of the branch that leads here."""
         self.has_waited: bool = bool(owner and owner.has_waited)
-        """Whether it has waited in this run, and so has nothing left to catch up on."""
+        """Whether the branch has waited in this run, which means that its replay is over."""
         self.failures: list[Checkpoint] = []
-        """What a redrive resumes, unless the branch goes on to another checkpoint."""
+        """The failed checkpoints that a redrive reruns, unless the branch enters another one."""
         self.state = State.RUNNING
         self.become(State.RUNNING)
         self.resume_at(fork.moment)
 
     def resume_at(self, moment: Moment) -> None:
-        """Set the branch's clock, which runs on from now."""
+        """Set the branch's clock to `moment`, from which it keeps running."""
         self.moment = moment
         self.resumed_at, self._resumed_in_real_time = self.point.store.mark(), time.monotonic()
 
@@ -178,14 +178,15 @@ class ForkBranch:
         return Moment(now, now, time.time())
 
     def seconds_until(self, moment: Moment) -> float:
-        """Return the real seconds until its clock is at `moment`, even if a manual clock stands."""
+        """Return the real seconds until its clock reaches `moment`, even on a manual clock."""
         real = self.moment.time + time.monotonic() - self._resumed_in_real_time
         return moment.time - max(self.now().time, real)
 
     async def save_turn(self, token: str, outcome: RecordWrite, moment: Moment) -> None:
-        """Store a new turn, in one batch with the record of its outcome unless that exists."""
+        """Store a new turn, in the same batch as `outcome` unless that is already stored."""
         point, board = self.point, self.board
-        # A turn that is stored before its outcome could take effect after later ones have.
+        # Store an outcome that is too long for a batch first. If its turn were stored first, the
+        # turn could become valid after later turns have been taken.
         if len(outcome.value) > MAX_LENGTH:
             await point.decide(outcome)
         saved = self.workflow.saved.get(outcome.key)
@@ -196,11 +197,11 @@ class ForkBranch:
         await point.decide(turn)
 
     def races(self) -> list[tuple[Fork, str]]:
-        """Return the undecided races that it is in, each with its side."""
+        """Return the undecided races around this branch, each with the key of the branch's side."""
         return [(fork, key) for fork, key in self.path.items() if fork.is_undecided()]
 
     def lost_races(self) -> list[Fork]:
-        """Return the races that it is in and that another side has won."""
+        """Return the races around this branch that another side has won."""
         return [fork for fork, key in self.path.items() if fork.winner not in {None, key}]
 
     def has_checkpoints(self) -> bool:
@@ -208,12 +209,12 @@ class ForkBranch:
         return self.name in self.board.replay.branches
 
     def is_working(self) -> bool:
-        """Return whether it is busy with a call, and so is not about to find that a wait ended."""
+        """Return whether the branch is busy with a call, and so cannot be about to end a wait."""
         has_value = self.state is State.READY and self.point.kind in CALLS
         return self.state is State.CALLING or has_value
 
     async def enter(self, point: Checkpoint) -> None:  # noqa: ARG002
-        """Note that it has come to a checkpoint."""
+        """Record that the branch has entered a checkpoint."""
         self.board.replay.branches.add(self.name)
 
     def must_wait(self, point: Checkpoint) -> bool:  # noqa: ARG002
@@ -232,11 +233,11 @@ class ForkBranch:
         self.resume_at(turn.moment)
 
     def is_behind(self) -> bool:
-        """Return whether an earlier run got further."""
+        """Return whether the branch has yet to enter the last checkpoint that it has saved."""
         return self.board.replay.is_behind(self.name)
 
     def has_room(self) -> bool:
-        """Return whether it is within the limit of each fork that it is inside."""
+        """Return whether the branch is within the concurrency limit of every enclosing fork."""
         return all(fork.has_room_for(key) for fork, key in self.path.items())
 
     def is_alone(self) -> bool:
@@ -247,7 +248,7 @@ class ForkBranch:
         """Unwind instead of calling a function, if the race or the run has ended meanwhile."""
         point, workflow = self.point, self.workflow
         if workflow.host.is_closing():
-            workflow.end(Parked(0))  # The calls in flight at the end of the grace period repeat.
+            workflow.end(Parked(0))  # Start no new call, since the shutdown could cut it off.
         if workflow.ending or (self.is_new_call and self.lost_races()):
             if self.is_new_call and point.has("begun"):
                 await point.put([point.write("begun", attempt=None)])
@@ -255,7 +256,7 @@ class ForkBranch:
         self.is_new_call = False
 
     def become(self, state: State) -> None:
-        """Change its state, and wake the scheduler."""
+        """Change the branch's state, and wake the scheduler."""
         board = self.board
         board.states[self.state].pop(self, None)
         self.state, board.states[state][self], board.changed_at = state, None, time.monotonic()
@@ -272,7 +273,7 @@ class ForkBranch:
             self.stop()
 
     def wake(self, state: State = State.STORING) -> None:
-        """End `block`."""
+        """Let the branch's call of `block` return, and change its state."""
         if not self._woken.done():
             self._woken.set_result(None)
             self.become(state)

@@ -70,7 +70,7 @@ async def _results(
 
 
 def is_plain(function: Callable[[], Any]) -> bool:
-    """Return whether a function is known not to be async. Only a call shows that of a lambda."""
+    """Return whether a function is known not to be async. A lambda may return a coroutine."""
     outer = functools.partial(function).func
     forms = outer, inspect.unwrap(outer), type(outer).__call__
     is_lambda = getattr(outer, "__name__", "") == "<lambda>"
@@ -110,12 +110,12 @@ async def join(fork: Fork, scheduler: type[Scheduler] = Scheduler) -> list[ForkB
 
 
 def _mistyped_in_losers(fork: Fork) -> list[Checkpoint]:
-    """Return the waits of a race's losers whose copy of a wrong value would hide a correction."""
+    """Return the losers' mistyped waits, whose saved values would hide a corrected signal."""
     losers = (each for key, each in fork.branches.items() if fork.winner not in {None, key})
     return [p for each in losers for p in each.failures if p.is_mistyped]
 
 
 def _may_recover(branch: ForkBranch) -> bool:
-    """Return whether a branch has a failure other than those that only a redrive resumes."""
+    """Return whether a branch has a failure that a retry may avoid, unlike a step's saved error."""
     is_saved = branch.error is None or any(each.error is branch.error for each in branch.failures)
     return not is_saved or any(each.may_recover for each in branch.failures)

@@ -20,12 +20,12 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 async def save_outcome(
     fork: Fork, branches: Sequence[ForkBranch], winner: str | None = None
 ) -> None:
-    """Save the winner of a race and which of `branches` have failed, before anyone sees that."""
+    """Save a race's winner and which of `branches` failed, before the workflow can act on them."""
     point, board = fork.point, fork.board
     await point.flush()
     fields = {"raised": [each.key for each in branches if each.error is not None]}
     if winner is not None:
-        # A loser that only waited for a signal has no record that says so.
+        # List the losers, because one that only waited for a signal has no record of its own.
         inside = (s for each in board.forks for s in each.branches.values() if fork in s.path)
         losers = [s for s in inside if s.path[fork] != winner and s.has_checkpoints()]
         fields["losers"] = [each.name for each in losers]
@@ -35,7 +35,7 @@ async def save_outcome(
 
 
 def _report_messages(race: Fork, losers: Sequence[ForkBranch]) -> None:
-    """Log the messages that branches have returned to a `map` or `parallel` that will not end."""
+    """Log the messages that losing branches have received, and that nothing will now handle."""
     if names := [each.point.name for each in losers if each.point.has_message]:
         run = race.point.workflow.run
         _log.warning(
@@ -54,7 +54,7 @@ def has_acted(fork: Fork) -> bool:
 
 
 async def check_success(fork: Fork, key: str) -> None:
-    """End the run if a branch has got past the error with which it ended in an earlier run."""
+    """End the run if a branch that failed in an earlier run has not failed in this one."""
     if not (fork.saved and key in fork.saved["raised"]):
         return
     point = fork.point
@@ -71,7 +71,7 @@ async def check_success(fork: Fork, key: str) -> None:
     async def discard(records: Records) -> None:
         await (await records.writer()).discard_records(obsolete)
 
-    # No checkpoint has followed the error, so start over without it.
+    # No checkpoint followed the error, so delete the fork's outcome and start over.
     await point.on_store(discard)
     point.stop(Snooze(0))
 

@@ -1,9 +1,10 @@
 """Decide which branches of a race may go on.
 
 In an undecided race, a branch needs permission to have an effect, to leave a wait and to win. It
-gets that when no rival can come before it. Branches are compared by their own clocks, which leave
-out the time for which the job was suspended or had no worker. So if an approval and a later
-deadline both came during a suspension, the steps after the approval get the time between the two.
+gets permission when no rival (a branch on another side of the race) can come before it. Branches
+are compared by their own clocks, which exclude the time when the job was suspended or had no
+worker. For example, if an approval arrived and a later deadline passed during one suspension, the
+steps after the approval may run for the time between the two before the deadline wins.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def requests(board: Board) -> list[ForkBranch]:
-    """Return the branches that wait for permission. Those that have ended wait to win."""
+    """Return the branches that wait for permission, including those that have ended and may win."""
     asking = [each for each in board.states[State.BEGINNING] if each.has_room()]
     asking += board.states[State.LEAVING]
     asking += [each for race in board.races if race.is_undecided() for each in race.finished]
@@ -30,7 +31,8 @@ def delays(board: Board) -> dict[ForkBranch, float]:
     asking = requests(board)
     busy = board.branches(State.RUNNING, State.STORING, State.READY, *WORKING)
     sides: dict[Fork, dict[str, list[ForkBranch]]] = {}
-    # An inner race that a message has won returns it once the steps of its losers have ended.
+    # If a branch has won an inner race with a message, count it as busy: that race returns the
+    # message as soon as the steps of its losers have ended.
     winners = (race.branches[race.winner or ""] for race in board.races if race.has_winner_ended())
     busy += [each for each in winners if each.point.has_message]
     for branch in (*busy, *asking):
@@ -39,7 +41,7 @@ def delays(board: Board) -> dict[ForkBranch, float]:
     outcomes = (each for each in asking if each.state is not State.BEGINNING)
     overdue = max((each.moment.time for each in outcomes if _is_overdue(each)), default=0)
     found = dict.fromkeys(sorted(asking, key=lambda each: _rank(each, overdue)), 0.0)
-    # Outside races too, waits that have ended together are left in the order of their times.
+    # Even outside races, branches whose waits ended together continue in the order of their times.
     is_reading = any(each.point.kind not in CALLS | FORKS for each in board.states[State.STORING])
     for branch in asking:
         if is_reading and branch.state is State.LEAVING and not branch.races():
@@ -56,16 +58,16 @@ def _delay(branch: ForkBranch, rival: ForkBranch, overdue: float) -> float:
     if rival.state in {State.BEGINNING, State.LEAVING, State.DONE}:
         return math.inf if _rank(rival, overdue) < _rank(branch, overdue) else 0
     if not rival.is_working():
-        return math.inf  # It may be about to find that its wait ended earlier.
+        return math.inf  # The rival may be about to find that its own wait ended earlier.
     is_delayed = branch.state is not State.BEGINNING and _is_overdue(branch)
     return rival.seconds_until(branch.moment) if is_delayed else 0
 
 
 def _rank(branch: ForkBranch, overdue: float) -> tuple[float, ...]:
-    """Return a request's sort key. Effects go last, unless an `overdue` outcome follows them."""
+    """Return a request's sort key. New effects go last, unless they precede the time `overdue`."""
     point = branch.point
     if point.has_message or (point.follows_message and branch.state is State.BEGINNING):
-        return -math.inf, branch.born  # It had permission to take that, and must not lose it now.
+        return -math.inf, branch.born  # It has taken a message, which must not be lost.
     if branch.state is not State.BEGINNING:
         return *branch.moment, branch.born
     return branch.moment.time if branch.moment.time < overdue else math.inf, math.inf

@@ -1,8 +1,8 @@
 """Give branches their outcomes one at a time, and in the same order in every run.
 
 Branches can share variables, such as a list or a budget, so that order is part of the workflow's
-state. Each outcome has a numbered *turn*, which is saved before its branch gets it. Each number is
-the key of a record, so two overlapping deliveries of a job cannot both act on their own order.
+state. Each outcome has a numbered *turn*, which is saved before its branch receives the outcome.
+The number is part of the record's key, so two overlapping deliveries cannot save different orders.
 """
 
 from __future__ import annotations
@@ -32,14 +32,14 @@ class Turns(Generic[S]):
         self._skipped: set[str] = set()
         self._ready: dict[str, S] = {}
         self.taken = 0
-        """The highest number of a turn that a branch has got."""
+        """The number of the latest turn that a branch has taken."""
 
     def is_replaying(self) -> bool:
         """Return whether a turn that an earlier run saved is still to come."""
         return bool(self._heap) and self._heap[0][0] <= self._last_saved
 
     def is_new(self, token: str) -> bool:
-        """Return whether this run has given an outcome its turn."""
+        """Return whether an outcome's turn was created in this run."""
         turn = self._replay.turns.get(token)
         return turn is not None and turn.number > self._last_saved
 
@@ -49,7 +49,8 @@ class Turns(Generic[S]):
         replay.last_turn = number = replay.last_turn + 1
         replay.turns[token] = Turn(number, moment, point.name)
         heapq.heappush(self._heap, (number, token))
-        self._skipped.discard(token)  # Or `offer` would queue it twice, if it has replaced a sleep.
+        # If it replaces a skipped sleep, `offer` must not queue it too.
+        self._skipped.discard(token)
         key, ttl = f"{replay.turn_prefix}{number}", point.workflow.task.status_ttl
         return record(
             key, [version, token, point.fork_branch.name, point.name, moment], ttl, point.ref
@@ -75,5 +76,5 @@ class Turns(Generic[S]):
         return self._replay.turns[self._heap[0][1]].name
 
     def skip(self) -> None:
-        """Pass over a saved turn, whose checkpoint a deploy has removed or put behind a wait."""
+        """Skip the next saved turn, whose checkpoint a deploy has removed or moved after a wait."""
         self._skipped.add(heapq.heappop(self._heap)[1])
