@@ -1,4 +1,4 @@
-"""Keep a workflow's wait through a replay that only checks a deploy.
+"""Preserve a workflow's wait during a *deploy check*, a replay that tries out new code.
 
 The wait is copied into the job's `step/REF/wait` record, in the commit that ends it early. If the
 new code fails before it gets further than the old code, the job goes back to that wait.
@@ -23,13 +23,13 @@ if TYPE_CHECKING:
 
 
 async def begin_checks(records: Records, waiting: Sequence[tuple[Job, Wait, StoredRecord]]) -> int:
-    """Make the jobs ready whose wait and wait record have not changed. Return how many."""
+    """End the waits that have not changed since they were read. Return how many have ended."""
     ends = []
     async with records.transaction() as session:
         for job, wait, listed in sorted(waiting, key=lambda each: each[0].id):
             check = {"wait": wait, "run": [job.created_at, job.attempts]}
             if await session.swap_record(rewritten(listed, check=check), listed.version):
-                # See `may_be_check`.
+                # Keep `run_at` different from `created_at`, which `may_be_check` relies on.
                 run_at = job.created_at - 1 if listed.read_at <= job.created_at else None
                 ends.append(WaitEnd(job.queue, job.id, job.run_at, run_at))
         wake = [Topic("queue", queue) for queue in sorted({end.queue for end in ends})]
@@ -37,7 +37,7 @@ async def begin_checks(records: Records, waiting: Sequence[tuple[Job, Wait, Stor
 
 
 def may_be_check(job: Job) -> bool:
-    """Return false, without a query, for a job that has never been delayed."""
+    """Return whether a run may be a deploy check. That is false if its job was never delayed."""
     return job.run_at != job.created_at
 
 

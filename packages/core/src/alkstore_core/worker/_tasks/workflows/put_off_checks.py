@@ -1,7 +1,7 @@
-"""Put off the checks of a group for as long as its jobs keep releasing each other.
+"""Postpone the checks of a group while each job that ends releases the next one itself.
 
-Such a check only repairs a release that has failed, and the end of the next job shows that it has
-not. The watches are stored, so another worker's sweep finds them if this one dies.
+Such a check only repairs a failed release, and the end of the next job shows that the release has
+worked. The watch records are stored, so another worker's sweep finds them if this worker dies.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ QUIET_S: Final = 0.3
 """A group is checked when none of its jobs has ended here for this many real seconds."""
 
 IDLE_S: Final = 0.03
-"""A worker with nothing to claim checks all groups when none has moved for this many seconds."""
+"""A worker with nothing to claim checks all groups if no job of theirs has ended for this long."""
 
 
 class PutOffChecks:
-    """Keeps the watches of groups, and passes them to `check` when they are due."""
+    """Holds the watch records of groups, and passes them to `check` when they are due."""
 
     def __init__(
         self, check: Callable[[list[RecordWrite]], None], has_backlog: Callable[[], bool]
@@ -36,7 +36,7 @@ class PutOffChecks:
         return group in self._groups
 
     def add(self, group: str, watch: RecordWrite) -> None:
-        """Keep a watch, and start the group's timer again."""
+        """Hold a watch record, and restart the group's timer."""
         loop = asyncio.get_running_loop()
         if self._idle is not None:
             self._idle.cancel()

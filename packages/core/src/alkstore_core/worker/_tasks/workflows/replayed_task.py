@@ -21,7 +21,7 @@ class ReplayedTask(CheckedWorkflow, LenientWorkflow):
 
     async def run_checkpoint(self, point: LenientCheckpoint, work: Callable[[], Awaitable[T]]) -> T:
         if point.sequencer is not None:
-            # The records do not say which asyncio task has saved them, so they have no path.
+            # The records do not say which asyncio task saved them, so paths cannot be compared.
             self.is_rehearsed = False
             self.past.declare(["*"])
         run = super().run_checkpoint

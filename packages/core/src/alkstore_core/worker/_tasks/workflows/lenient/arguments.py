@@ -1,10 +1,10 @@
 """Detect a saved checkpoint that gets other arguments because branches ran in another order.
 
-Its saved value then belongs to other work, as with steps that are numbered from a shared list.
-While the order is the same, other arguments are harmless, such as the current time.
+Its saved value then belongs to other work, as with steps that are numbered from a shared list. If
+the order is unchanged, different arguments, such as the current time, are harmless.
 
-In another order, only a new random UUID is tolerated. Any other value may have been built from the
-items, as a batch or a total is, so it can be wrong although no other step has had it.
+If the order has changed, only a new random UUID is tolerated. Any other value may be derived from
+the items, like a batch or a total, so it can be wrong even if no other step has received it.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ def check_arguments(point: LenientCheckpoint, call: Callable[..., Any]) -> None:
     if times := _current_times(point, call):
         point.fields["times"] = times
     saved = point.get("value") or point.get("children") or {}
-    # Another signature comes from a deploy, so the arguments cannot be compared.
+    # A different signature means that a deploy changed the call, so do not compare the arguments.
     before = saved["args"][1] if saved.get("args", [""])[0] == signature else ""
     changes = {
         n: (f"{signature} {n}", old, new)
@@ -90,7 +90,7 @@ def fingerprint(call: Callable[..., Any]) -> list[str]:
 def _accept_new_ids(
     point: LenientCheckpoint, call: Callable[..., Any], changes: Mapping[int, Change]
 ) -> bool:
-    """Let a step in an asyncio branch go on if only new UUIDs differ. Return whether so."""
+    """Return true, and warn, if a step in an asyncio branch differs only in new UUIDs."""
     if point.sequencer is None:
         return False
     values = _bound(call)[1]
@@ -121,7 +121,7 @@ def _current_times(point: LenientCheckpoint, call: Callable[..., Any]) -> list[i
     is_real = point.workflow.host.has_real_clock
     began = now - (point.store.mark() - point.workflow.run.began_at if is_real else _MANUAL_RUN_S)
     for position, value in enumerate(_bound(call)[1]):
-        with contextlib.suppress(ValueError, OverflowError, OSError):  # As for `datetime.min`.
+        with contextlib.suppress(ValueError, OverflowError, OSError):  # Such as for `datetime.min`.
             at = value.timestamp() if isinstance(value, datetime) else value
             if isinstance(at, float) and began - _CLOCK_TICK_S <= at <= now + _CLOCK_TICK_S:
                 found.append(position)
@@ -133,7 +133,7 @@ def _bound(call: Callable[..., Any]) -> tuple[str, list[Any]]:
     function: Any = bound.func
     name, values = getattr(function, "__name__", type(function).__name__), list(bound.args)
     if name == "<lambda>":
-        # In `lambda: save(item)`, the item is an argument in all but name.
+        # Treat the variables that a lambda captures, as in `lambda: save(item)`, as arguments.
         name += str(function.__code__.co_names + function.__code__.co_freevars)
         values += function.__defaults__ or ()
         for cell in function.__closure__ or ():

@@ -59,7 +59,7 @@ def members(future: object) -> Sequence[Any]:
 
 
 def is_made_by_gather(task: object) -> bool:
-    """Return whether `gather` has created a task, on which it clears this attribute."""
+    """Return whether `gather` created a task, which it reveals by clearing this attribute."""
     return not getattr(task, "_log_destroy_pending", True)
 
 

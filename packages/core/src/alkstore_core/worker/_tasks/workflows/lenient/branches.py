@@ -34,18 +34,18 @@ class Branch:
         self.parent = parent
         self.born = tick()
         self.timeouts: list[weakref.ref[Timeout]] = []
-        """Weak, because a timeout refers to the task. Its timer keeps it until it is over."""
+        """Weak references, since a timeout refers to the task. Its timer keeps it alive."""
         self.timed_out = 0
         """The `tick` at which one of its timeouts last expired."""
         self.busy_since: float | None = None
         self.latest = ""
-        """Identifies the last checkpoint that it or a descendant has entered, if any has."""
+        """Identifies the last checkpoint that this branch or a descendant entered, or is ""."""
         self.previous: str = parent.previous if parent else ""
-        """The digest of its own last checkpoint, or of its parent's when it was started."""
+        """The digest of this branch's last checkpoint. Initially, it is the parent's value."""
         self.is_member = False
-        """Whether a `gather` that the workflow awaits has created its task."""
+        """Whether this branch's task was created by an `asyncio.gather` of the workflow."""
         self.spans_fork: bool = parent is not None and parent.spans_fork
-        """Whether it or its parent was running beside `map`, `parallel` or `race`."""
+        """Whether this branch or its parent was running during a `map`, `parallel` or `race`."""
 
     def lineage(self) -> Iterator[Branch]:
         """Yield this branch, the one that started it, and so on."""
@@ -79,7 +79,8 @@ class Branch:
 
     def is_idle(self) -> bool:
         """Return whether this branch waits at an asyncio event, or for anyio's task group."""
-        outermost = self._asyncio_calls()[1:2]  # anyio's I/O uses both further down.
+        # Only the outermost call: anyio's I/O uses both too.
+        outermost = self._asyncio_calls()[1:2]
         return any(module == "asyncio.locks" or name == "__aexit__" for module, name in outermost)
 
     def is_sleeping(self) -> bool:
@@ -87,7 +88,7 @@ class Branch:
         return self._asyncio_calls()[-1] == ("asyncio.tasks", "sleep")
 
     def may_set_deadline(self) -> bool:
-        """Return whether it has checkpoints, or `asyncio.wait` or `as_completed` races it."""
+        """Return whether its sleep may be a deadline: it has checkpoints, or races with some."""
         task, parent = self.task(), self.parent
         if self.latest or parent is None or not parent.latest:
             return bool(self.latest)
@@ -99,18 +100,18 @@ class Branch:
         )
 
     def is_stranded(self) -> bool:
-        """Return whether it waits at a queue or a lock, and cannot be the application's task."""
+        """Return whether this branch belongs to the workflow, and waits at a queue or a lock."""
         is_own = self.latest or self.is_member
         return bool(is_own) and self._asyncio_calls()[-1][0] in {"asyncio.locks", "asyncio.queues"}
 
     def has_time(self, grace: float, now: float) -> bool:
-        """Return whether this busy branch has been waited for for less than `grace` seconds."""
+        """Return whether this branch has been busy for less than its share of `grace` seconds."""
         self.busy_since = self.busy_since or now
         share = LOCK_SHARE if self.is_acquiring() else 1
         return now < self.busy_since + grace * share
 
     def unwind(self) -> None:
-        """Raise `Suspended` in `gather` or `wait`, which could return it as a branch's result."""
+        """Raise `Suspended` from `gather` or `wait`, which could otherwise treat it as a result."""
         if (awaited := self.awaited()) is None or awaited.done() or not self.latest:
             return
         if _is_gather(awaited) or ("asyncio.tasks", "wait") in self._asyncio_calls():
@@ -155,7 +156,7 @@ class Timeout:
 
     handle: asyncio.TimerHandle
     name = ""
-    """Identifies it in every run, if it outlasts a suspension; see `sleeps.py`."""
+    """Identifies the timer in every run, if it must outlast a suspension; see `sleeps.py`."""
     seconds = 0.0
 
     def __init__(self, branch: Branch, callback: Callable[[], object]) -> None:
@@ -165,7 +166,7 @@ class Timeout:
 
     @property
     def due(self) -> float:
-        """The loop's time at its end."""
+        """The event loop's time at which the timer expires."""
         # uvloop returns a plain handle for a delay of less than a millisecond.
         return self.handle.when() if hasattr(self.handle, "when") else 0
 
@@ -174,7 +175,7 @@ class Timeout:
         return self.handle.cancelled()
 
     def expire(self) -> None:
-        """Make it take effect now, whether that is before or after its time."""
+        """Trigger the timeout now, whether that is before or after its due time."""
         if not self.cancelled():
             self.branch.timed_out = tick()
             self.handle.cancel()
@@ -185,7 +186,7 @@ class Sleep(Timeout):
     """The timer of a branch's `asyncio.sleep`."""
 
     def expire(self) -> None:
-        """End it now."""
+        """End the sleep now."""
         self.handle.cancel()
         with contextlib.suppress(asyncio.InvalidStateError):  # It has just ended by itself.
             self._callback()
@@ -205,7 +206,7 @@ class Branches:
         """The main task of a plain function's own loop, which began before the tracking did."""
         self._moved: weakref.WeakKeyDictionary[Branch, None] | None = None
         self.defer: Callable[[Timeout], bool] | None = None
-        """Gets each timeout whose time has come, and returns whether it will expire it later."""
+        """Called with each timeout that is due. Returns true to postpone its expiry."""
         self.tasks = weakref.WeakKeyDictionary({root: self.root} if root else {})
 
     def current(self) -> Branch:
@@ -219,7 +220,7 @@ class Branches:
         return [branch for branch in list(self.tasks.values()) if branch.is_busy()]
 
     def is_outside(self, branch: Branch) -> bool:
-        """Return whether a branch awaits something that the saved order does not determine."""
+        """Return whether a branch awaits something, such as I/O, whose order is not saved."""
         if branch.is_busy():
             return not (branch.is_acquiring() or branch.is_consuming())
         return any(each not in self.tasks for each in branch.waited_tasks())
@@ -230,7 +231,7 @@ class Branches:
             self._moved[branch] = None
 
     def take_moved(self) -> list[Branch]:
-        """Return the branches that have moved since the last call."""
+        """Return the branches that have started or left an `await` since the last call."""
         moved = [*self.tasks.values(), *self.older] if self._moved is None else list(self._moved)
         self._moved = weakref.WeakKeyDictionary()
         return moved
@@ -241,7 +242,7 @@ class Branches:
         return [each for task, each in tasks if each.latest and not (task.done() or each in own)]
 
     def note_members(self) -> None:
-        """Set `is_member`, before the calls of `gather` end."""
+        """Set `is_member` on each branch, while the `gather` calls can still be inspected."""
         for branch in list(self.tasks.values()):
             is_own = branch.latest or branch.is_member
             for task in asyncio_internals.members(branch.awaited()) if is_own else ():

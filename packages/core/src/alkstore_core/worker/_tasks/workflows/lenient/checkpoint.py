@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class LenientCheckpoint(Checkpoint):
-    """A checkpoint of an `App.task`. Beside asyncio tasks, it takes turns; see `sequencer.py`."""
+    """A checkpoint of an `App.task`. With asyncio tasks, it waits for turns (`sequencer.py`)."""
 
     workflow: LenientState
     sequencer: Any = None
@@ -39,7 +39,7 @@ class LenientCheckpoint(Checkpoint):
         super().__init__(workflow, fork_branch, kind, name, blocks=blocks)
         self.branch = branch
         self.cancels: list[Any] = []
-        """The messages of the cancellations that wait for the checkpoint's turn."""
+        """The messages of the cancellations that are postponed until the checkpoint's turn."""
         self.entered = tick()
 
     def stop(self, ending: Exception) -> NoReturn:
@@ -48,7 +48,7 @@ class LenientCheckpoint(Checkpoint):
         super().stop(ending)
 
     def fail(self, problem: str) -> NoReturn:
-        self.workflow.check_pace(has_departed=True)  # The first ending counts.
+        self.workflow.check_pace(has_departed=True)  # If this ends the run, it takes precedence.
         super().fail(problem)
 
     def has_siblings(self) -> bool:
@@ -75,7 +75,7 @@ class LenientCheckpoint(Checkpoint):
         if self.workflow.has_raced:
             if self.workflow.check_pace():
                 raise Suspended
-            # After a crash, a replay must know how the race ended, and what has followed it.
+            # Store the race's outcome and this start, which a replay needs after a crash.
             lock = None if self.blocks else self.workflow.flush_locks[asyncio.get_running_loop()]
             async with lock or contextlib.nullcontext():
                 await self.flush()

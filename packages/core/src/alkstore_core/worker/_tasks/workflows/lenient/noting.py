@@ -42,10 +42,11 @@ def start_sleep(attempt: JobContext, start: Callable[..., Any], *given: Any, **o
         return start(*given, **options)
     sleep = Sleep(tracked.current(), functools.partial(given[1], *given[2:]))
     sleep.handle = start(*given, **options)
-    # asyncio's `call_later` calls `call_at`, so one sleep comes here twice.
+    # asyncio's `call_later` calls `call_at`, so this function runs twice for one sleep.
     if tracked.sleeps.setdefault(given[2], sleep) is sleep:
         given[2].add_done_callback(tracked.sleeps.pop)
-    tracked.sleeps[given[2]].seconds = given[0]  # `call_later` returns last.
+    # The outer call, `call_later`, sets the delay last.
+    tracked.sleeps[given[2]].seconds = given[0]
     return sleep.handle
 
 
@@ -55,7 +56,8 @@ def start_timeout(
     """Start the timer of an asyncio timeout, which may have to wait for its turn."""
     branches = _branches(attempt)
     branch = branches.current() if branches else inside.get()
-    if not isinstance(branch, Branch):  # A fork branch is one too, so that it can reject them.
+    # A fork branch is a `Branch` too, so that its checkpoints can reject timeouts.
+    if not isinstance(branch, Branch):
         return start(*given, **options)
     timeout = Timeout(branch, functools.partial(given[1], *given[2:]))
     timeout.handle = start(given[0], _ring, branches, timeout, **options)

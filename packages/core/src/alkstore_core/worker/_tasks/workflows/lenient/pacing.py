@@ -1,9 +1,10 @@
-"""Keep a saved step from overtaking the I/O, sleeps and polls that it has lost to.
+"""Keep a replayed step from finishing before the I/O, sleeps and polls that first beat it.
 
-Those awaits have no names, and are too many to save a turn for each. So a step saves how many were
-left when its turn came, and a replay holds it back until no more are left. It also saves how many
-polls it has outlasted. Repeating those takes as long as the step did, and seldom matters, so a job
-is *paced* only after a replay without them has taken another path; see `LenientState.check_pace`.
+These *outside awaits* have no names, and are too many to save a turn for each. So a step saves how
+many were still pending at its turn, and a replay delays the step until no more than that are
+pending. A step also saves how many polls ended while it ran. Repeating those takes as long as the
+step did and seldom matters, so a job is *paced* (repeats them) only after a replay without them has
+taken another path; see `LenientState.check_pace`.
 """
 
 from __future__ import annotations
@@ -35,15 +36,15 @@ class Pacing:
         self._outside: set[Branch] = set()
         self._began = self._woke_at = _time()
         self._woke = self._cancelled = 0
-        """The `tick` at which such an await last ended, and at which one was last cancelled."""
+        """The `tick` at which an outside await last ended, and at which one was last cancelled."""
         self._slept = 0
         """The `tick` at which a sleep last ended."""
         self._reads: list[int] = []
         """The `tick` at the end of each await of a loop that may poll without sleeping."""
         self._polls: list[int] = []
-        """The `tick` at the end of each poll, and of each task whose last await was outside."""
+        """The `tick` at the end of each poll, and of each task that ended on an outside await."""
         self._left_at: dict[Branch, float] = {}
-        """When each branch left its last such await, in order, unless it sleeps again."""
+        """When each branch finished its last outside await, in order, unless it sleeps again."""
         self._delayed_since: float | None = None
         self._delayed: set[str] = set()
         self._noted: set[str] = set()
@@ -61,7 +62,7 @@ class Pacing:
             self._outside.add(branch)
         if is_sleep := branch.is_sleeping():
             self._left_at.pop(branch, None)
-        # A heartbeat has no checkpoints, so it cannot choose between any.
+        # A branch without checkpoints, such as a heartbeat, cannot affect which ones are reached.
         ends = (self._polls if is_sleep else self._reads) if branch.latest else []
         callback = functools.partial(self._woken, branch, is_sleep, ends, notify)
         self._watched[branch] = awaited, callback
@@ -74,9 +75,9 @@ class Pacing:
             awaited.remove_done_callback(callback)
 
     def delay(self, point: LenientCheckpoint) -> bool:
-        """Return whether to put off a checkpoint's turn."""
+        """Return whether to postpone a checkpoint's turn."""
         if not point.has("value") and (point.cancels or point.token.startswith("+")):
-            return False  # This turn is not that of an outcome.
+            return False  # This turn starts or cancels the checkpoint, and has no outcome.
         workflow, saved = point.workflow, point.get("rivals")
         if saved is None or point.name in self._noted:
             self._note(point, is_final=True)
@@ -99,7 +100,7 @@ class Pacing:
     async def note_losers(
         self, point: LenientCheckpoint, others: Iterable[LenientCheckpoint]
     ) -> None:
-        """Note the checkpoints that a new one leaves behind, because their turn may never come."""
+        """Save the counts of the checkpoints that `point` leaves behind, which may get no turn."""
         losers = [
             each
             for each in (others if self._woke or self._outside else ())
@@ -107,12 +108,12 @@ class Pacing:
             if not each.has("rivals")
         ]
         if losers:
-            await asyncio.sleep(0)  # `_woken` runs after the branch that has woken.
+            await asyncio.sleep(0)  # Let `_woken` run, which comes after the woken branch.
         for each in losers:
             self._note(each, is_final=bool(each.cancels))
 
     def note_suspended(self, points: Iterable[LenientCheckpoint]) -> None:
-        """Save what waits have lost to so far. Polls start again in the next run."""
+        """Save the counts of the waiting checkpoints so far. Polls restart in the next run."""
         self._polls.clear()
         self._reads.clear()
         for point in points:
@@ -120,7 +121,7 @@ class Pacing:
                 self._note(point, is_final=False)
 
     def _note(self, point: LenientCheckpoint, *, is_final: bool) -> None:
-        """Save what a checkpoint has lost to, up to its turn or its cancellation."""
+        """Save the counts of the outside awaits that beat a checkpoint, as its `rivals` record."""
         if self._woke < point.entered or (point.cancels and point.name in self._noted):
             return
         fields = {
@@ -135,7 +136,7 @@ class Pacing:
         self._noted.add(point.name)
 
     def _counts(self, point: LenientCheckpoint) -> dict[str, int]:
-        """Return how many awaits are left, and how many have ended beside a checkpoint."""
+        """Count the pending outside awaits, and those that ended since a checkpoint was entered."""
         return {
             "sleeps": len(self._branches.sleeps),
             "awaits": len(self._outside),
@@ -171,14 +172,14 @@ class Pacing:
     def _keep_waiting(
         self, point: LenientCheckpoint, saved: dict[str, Any], is_paced: bool
     ) -> bool:
-        """Wait, but not much longer than the earlier run did: a new await may never end."""
+        """Return whether to keep delaying a turn, up to a limit, as an await may never end."""
         workflow, sleeps = point.workflow, list(self._branches.sleeps.values())
         seconds: float = saved["seconds" if is_paced else "settled"] + MARGIN_S
         if point.name not in self._delayed and len(sleeps) == 1 == len(self._outside):
             is_timed = any(each.live_timeouts() for each in list(self._branches.tasks.values()))
             has_ended = saved["slept"] and not (saved["sleeps"] or is_timed)
             if has_ended and sleeps[0].due < _time() + seconds:
-                sleeps[0].expire()  # There is no doubt which sleep it was, so do not wait again.
+                sleeps[0].expire()  # Only this sleep can be the one that won, so end it now.
         self._delayed.add(point.name)
         seconds += branches.MAX_GRACE_S * workflow.is_paced
         workflow.run.ends_at += max(seconds - self._extension, 0)

@@ -1,8 +1,8 @@
 """Decide which failures a function with asyncio branches has acted on.
 
 The function acts on a failure when it enters a checkpoint in a branch that knows of the failure.
-That is the branch that got it, a branch that was cancelled because of it, the parent of such a
-branch once that has ended, and any branch that these start afterwards.
+These branches know of it: the one that received it, any that was cancelled because of it, the
+parent of such a branch once the branch has ended, and any branch that these start afterwards.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ class BranchFailures(Failures["LenientCheckpoint"]):
 
     def left(self, point: LenientCheckpoint) -> None:
         super().left(point)
-        # The loser of a race may end only after its parent has gone on without it.
+        # The loser of a race may end after its parent has continued, and then needs no redrive.
         is_dropped = point.cancelled_at and any(
             self._acted.get(each, 0) > point.cancelled_at for each in point.branch.lineage()
         )
@@ -59,7 +59,7 @@ class BranchFailures(Failures["LenientCheckpoint"]):
 
     def to_reset(self, unhandled: list[LenientCheckpoint]) -> list[LenientCheckpoint]:
         # `asyncio.gather` leaves the siblings of a failed branch running. Once their parent has
-        # compensated, they must not get another try.
+        # handled the failure, a redrive must not run them again.
         return [
             point
             for point in self._open
@@ -72,7 +72,7 @@ class BranchFailures(Failures["LenientCheckpoint"]):
 
 
 def _receiver(branch: Branch) -> Branch:
-    """Return a branch that is still running, or else the ancestor that got its outcome."""
+    """Return the branch that holds this one's outcome: itself, or an ancestor that got it."""
     while branch.parent is not None:
         task = branch.task()
         if task is not None and (not task.done() or asyncio_internals.has_unread_error(task)):

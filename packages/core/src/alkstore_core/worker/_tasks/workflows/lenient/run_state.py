@@ -34,7 +34,7 @@ def unknown_order() -> int:
 
 
 class LenientState(Workflow):
-    """The saved order of asyncio's branches, and what this run has inferred about them."""
+    """The saved order of the asyncio branches, and what this run has inferred about them."""
 
     def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
         super().__init__(context, task, run, host)
@@ -47,15 +47,15 @@ class LenientState(Workflow):
         self.history: dict[str, None] = {}
         """The saved order of the outcomes that this run has not reached; see `sequencer.py`."""
         self.left_over: list[str] = []
-        """The unsaved beginnings of the steps that the end of the run has left without a turn."""
+        """The start tokens of the steps that have a value, but got no turn before the run ended."""
         self.order = 0
         """A checksum of the order in which branches have run so far; see `arguments.py`."""
         self.has_raced = False
         """Whether an `await` outside steps has ended during a step; see `pacing.py`."""
         self.has_overtaken = False
-        """Whether this run has got such a step's saved value earlier than the first run did."""
+        """Whether a replayed step has returned before an `await` that beat it in the first run."""
         self.is_patient = True
-        """Whether the replay of a fork still waits for fork branches that await something else."""
+        """Whether a fork's replay still waits for branches that await a non-checkpoint."""
         self.has_moved = False
         """Whether a checkpoint has been rejected because it was saved outside its branch."""
         self._paced_key = f"{layout.steps(context.ref)}{PACED_PART}"
@@ -67,7 +67,7 @@ class LenientState(Workflow):
 
     @property
     def is_paced(self) -> bool:
-        """Whether saved steps wait for the polls that they have outlasted; see `pacing.py`."""
+        """Whether replayed steps wait for the polls that first ran beside them (`pacing.py`)."""
         return self._paced_key in self.saved
 
     def read_history(self) -> None:
@@ -83,11 +83,11 @@ class LenientState(Workflow):
             self.history.pop(token, None)
 
     def warn(self, event: str, problem: str) -> None:
-        """Report that the job's result may be wrong, where no exact repair exists."""
+        """Warn that the job's result may be wrong, in a case that cannot be corrected."""
         self.warn_once(event, f"{problem}; @app.workflow checks this, and holds the job instead")
 
     def check_pace(self, *, has_departed: bool = False) -> bool:
-        """End the run if a saved step's speed may have changed its path. Return whether so."""
+        """Restart the run, paced, if a fast replay may have changed its path. Return true if so."""
         if not self.has_overtaken or self.is_paced or self.run.cause or self.context.cancellation:
             return False
         if not has_departed and self.has_reached((*PARTS, ".begun", ".waited")):
@@ -104,7 +104,7 @@ class LenientState(Workflow):
         return True
 
     def stalls(self) -> int:
-        """Return how many runs in a row were suspended beside a busy branch, and got no further."""
+        """Return how many runs in a row were suspended with a busy branch and without progress."""
         stored = self.saved.get(self.stalls_key)
         entered, count = json.loads(stored.value) if stored else (0, 0)
         return min(int(count), 20) if entered >= len(self.entered) else 0

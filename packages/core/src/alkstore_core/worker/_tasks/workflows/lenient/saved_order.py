@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 _NOT_OUTCOMES: Final = ("+", timeouts.MARK)
 
 Change = tuple[str, str | None, str]
-"""A step's parameter, the digest of its saved value if any, and that of its new one."""
+"""A changed argument: its parameter, the digest of its old value if any, and of its new one."""
 
 
 def start_of(point: LenientCheckpoint) -> str:
@@ -39,16 +39,16 @@ class SavedOrder:
         self._branches = tasks
         self._workflow = workflow
         self._passed: set[str] = set()
-        """The saved turns that this run went on without, and no longer waits for."""
+        """The saved turns that this run has skipped, and no longer waits for."""
         self._overtaken: set[str] = set()
-        """The saved turns that a later outcome has come before."""
+        """The saved turns that an outcome from later in the order has overtaken."""
         self._has_departed = False
         self._is_partial = False
-        """Whether a branch has awaited something else, which may end in another order."""
+        """Whether a branch has awaited a non-checkpoint, so that the saved order is incomplete."""
         self._lost: set[tuple[str, str]] = set()
         self._gained: set[tuple[str, str]] = set()
         self._released: set[str | None] = set()
-        """The saved arguments whose steps went on with new ones. No other step may get them."""
+        """The saved arguments that their steps have given up. No other step may get them."""
 
     def head(self) -> str | None:
         """Return the saved turn that should come next."""
@@ -57,19 +57,19 @@ class SavedOrder:
     def arrived(self, point: LenientCheckpoint) -> None:
         """Note that a checkpoint waits for its turn."""
         if point.token in self._passed:
-            self._passed.clear()  # They were only late, so follow the order again.
+            self._passed.clear()  # The skipped turns were only late, so follow the order again.
         # Skip the saved beginnings of the attempts that are over.
         history, start = self._workflow.history, start_of(point)
-        has_tried = point.has("tries") or self._workflow.void  # A redrive deletes that record.
+        has_tried = point.has("tries") or self._workflow.void  # A redrive deletes `tries`.
         retries = [each for each in history if each.startswith(start)] if has_tried else []
         for token in {start, *retries} - {point.token}:
             history.pop(token, None)
         self._pass_omitted(point)
 
     def _pass_omitted(self, point: LenientCheckpoint) -> None:
-        """Stop waiting for the steps that came just before a saved one, and that its branch omits.
+        """Stop waiting for the saved steps just before `point` that its branch no longer enters.
 
-        Holding it back for them would let a rival outside steps win after a deploy.
+        After a deploy has removed them, delaying `point` would let an await outside steps beat it.
         """
         workflow, tokens = self._workflow, set[str]()
         prefix, previous = layout.steps(point.ref), point.fields["after"]
@@ -85,7 +85,7 @@ class SavedOrder:
         self._passed |= tokens
 
     def take(self, token: str) -> None:
-        """Note that a turn begins. That of a checkpoint without any rival is not listed."""
+        """Record that a turn begins. A checkpoint without rivals has no entry in `history`."""
         workflow, earlier = self._workflow, []
         if token in workflow.history:
             earlier = list(itertools.takewhile(token.__ne__, workflow.history))
@@ -99,13 +99,14 @@ class SavedOrder:
                 workflow.order = zlib.crc32(token.encode(), workflow.order)
 
     def is_late(self, point: LenientCheckpoint) -> bool:
-        """Return whether an outcome has come that followed this checkpoint's saved beginning."""
+        """Return whether an outcome has overtaken the turn in which this checkpoint first began."""
         return start_of(point) in self._overtaken
 
     def has_moved(self, changes: Collection[Change]) -> bool:
-        """Return whether one step's saved argument has gone to another.
+        """Return whether one step's saved argument has been passed to another step.
 
-        That counts if it was released, or if awaits that have no turn may be the cause.
+        This counts only if the first step has released the argument, or if the cause may be awaits
+        whose order is not saved.
         """
         if any(new in self._released for _, _, new in changes):
             return True
@@ -115,7 +116,7 @@ class SavedOrder:
         self._lost |= lost
         self._gained.update((parameter, new) for parameter, _, new in changes)
         moved = self._lost & self._gained if self._is_partial else ()
-        # A value that several steps had, such as a server chosen at random, is not an item.
+        # Ignore a value that several steps had, such as a randomly chosen server: it is no item.
         return any(self._saved_arguments[each] == 1 for each in moved)
 
     def release_arguments(self, changes: Collection[Change]) -> bool:
@@ -130,15 +131,15 @@ class SavedOrder:
         self.note_busy(busy := tasks.busy())
         if run.timeout and workflow.context.store.mark() > run.ends_at - run.timeout / 4:
             return False
-        # The polls or I/O of a waiting branch's parent would start again, and lose their race.
-        # A child job may need this job's slot, so a wait for children does not count.
+        # Wait longer if a blocked branch's parent is polling or doing I/O, since that would restart
+        # after a suspension and lose its race. But a child job may need this job's slot.
         waits = (point for point in blocked if not point.has("children"))
         parents = {each for point in waits for each in point.branch.lineage()}.intersection(busy)
         is_racing = is_real and any(
             tasks.is_outside(each) and not each.is_idle() for each in parents
         )
         grace = branches.MAX_GRACE_S
-        # If saved outcomes are left, an earlier run got further, so the branch will probably come.
+        # If saved turns are left, an earlier run got further, so the busy branch will probably too.
         if not (self.head() or is_racing):
             grace = min(grace, branches.GRACE_S * 4 ** (workflow.stalls() if is_real else 0))
         now = asyncio.get_running_loop().time()

@@ -3,7 +3,8 @@
 A checkpoint returns only in its *turn*, and the next turn begins when all branches are blocked
 again. If several checkpoints are open, the order of the turns is saved first, and later runs follow
 it. Whatever depends on that order then repeats too: which failure wins, and where a branch is
-cancelled. A turn is identified by a *token*, which changes if a redrive replaces the outcome.
+cancelled. A turn is identified by a *token*, which changes if a redrive replaces the outcome. The
+token of a turn in which a checkpoint begins, rather than returns, starts with "+".
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ POLL_S: Final = 0.02
 
 
 class Sequencer:
-    """The open checkpoints of one run whose function has branches."""
+    """Gives turns to the open checkpoints of one run whose function has asyncio branches."""
 
     def __init__(
         self,
@@ -58,7 +59,7 @@ class Sequencer:
         self._failures = failures
         self._suspend = suspend
         self.open: dict[LenientCheckpoint, Any] = {}
-        """The asyncio task at each checkpoint, which this keeps from being garbage collected."""
+        """The asyncio task at each open checkpoint, referenced here so that it is not collected."""
         self._undecided: set[LenientCheckpoint] = set()
         """The checkpoints that are still finding out whether they have to wait."""
         self._blocked: dict[LenientCheckpoint, asyncio.Future[None]] = {}
@@ -100,14 +101,15 @@ class Sequencer:
     async def begin(self, point: LenientCheckpoint, *, is_retry: bool) -> None:
         """Wait until a checkpoint may have an effect.
 
-        The saved outcomes go first, because one of them may cancel its branch. If an earlier run
-        had already begun the step, the saved order says so, and it begins at that place again.
+        Saved outcomes go first, because one of them may cancel this branch. If an earlier run had
+        already begun the step, it begins at the same place in the saved order.
         """
         workflow = self._workflow
         if not is_retry:
             point.token = start_of(point)
             point.due = math.inf if workflow.is_unordered else -math.inf
-        cancels = (each.cancels for each in self._blocked)  # Save them before what follows them.
+        # A pending cancellation must be saved before the work that follows it.
+        cancels = (each.cancels for each in self._blocked)
         if is_retry or workflow.history or workflow.is_unordered or any(cancels):
             await self._take(point)
             self._undecided.add(point)
@@ -129,7 +131,7 @@ class Sequencer:
         return True
 
     async def _take(self, point: LenientCheckpoint) -> None:
-        """Wait for a checkpoint's turn. One without a token waits until its wait may be over."""
+        """Wait for a checkpoint's turn or, if it has no token, until its wait may be over."""
         if self._has_ended():
             raise Suspended
         self.order.arrived(point)
@@ -200,7 +202,7 @@ class Sequencer:
             if point.cancel_token + "-" in workflow.history:
                 workflow.history.pop(point.digest, None)  # Release 0.4 has saved the turn again.
             if point.cancel_token == point.digest and point.digest not in workflow.history:
-                point.cancel_token += "-"  # Or a replay would take it for the end of a sleep.
+                point.cancel_token += "-"  # Otherwise a replay would mistake it for a sleep's end.
         point.cancels.append(message)
         if point in self._blocked:
             self._ready.pop(point.token, None)
@@ -252,7 +254,7 @@ class Sequencer:
         return 0 < len(self._blocked) == len(self.open)
 
     async def _dispatch(self) -> None:
-        # On a busy event loop, the rival of a step can end before the branches have settled.
+        # Watch the branches first: on a busy event loop, a step's rival can end before they settle.
         for branch in self._branches.take_moved():
             self._branches.note_moved(branch)
             self.pacing.watch(branch, self._notify)
@@ -273,13 +275,13 @@ class Sequencer:
                         continue
                     if self._waits is not None:
                         self._waits.arm()
-                # Nothing reports that a busy branch has ended, or that the worker is stopping.
+                # Poll, because nothing reports a busy branch's end or the worker's shutdown.
                 must_poll |= self._interrupt_cancelled()
                 if self._has_work():
                     await asyncio.wait((changed,), timeout=POLL_S if must_poll else left)
 
     async def _end_waits(self) -> bool:
-        """Let the checkpoints whose wait has ended go on. Return whether any had to be checked."""
+        """Wake the checkpoints whose wait has ended. Return whether the waits were checked."""
         if (waits := self._waits) is None:
             return False
         waits.extend_timeout(each.called_at for each in self.open if each not in self._blocked)

@@ -40,7 +40,7 @@ def shield(
 
 
 class _Guard:
-    """Stands in for the future that a task awaits, or for none after `asyncio.sleep(0)`."""
+    """Stands in for the future that a task awaits, or for the bare yield of `asyncio.sleep(0)`."""
 
     def __init__(
         self, future: asyncio.Future[Any] | None, intercept: Callable[[Any], bool]

@@ -1,9 +1,10 @@
 """End an `asyncio.sleep` on time although the job is suspended, because it may be a deadline.
 
-Each run starts the sleep again, so a long one would never end. A suspension saves when it is due,
-and a later run ends it then, in a turn like that of a timeout. This applies only to the first sleep
-of a branch after a checkpoint. Further ones are polls, which would keep the job from resting.
-The timeout of an `asyncio.wait` for steps is kept in the same way over their retry delays.
+Each run restarts the sleep, so a long one would never end. A suspension therefore saves its due
+time, and a later run ends it then, in a turn like a timeout's. This applies only to a branch's
+first sleep after a checkpoint. Later sleeps count as polls, which would keep resuming the job.
+
+The timeout of an `asyncio.wait` for steps is preserved in the same way across their retry delays.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ class Sleeps:
         self._counts: Counter[str] = Counter()
 
     def name(self, branch: Branch) -> None:
-        """Name the sleep of a blocked branch, if it is in one that qualifies."""
+        """Give a blocked branch's sleep a stable name, if the sleep must outlast a suspension."""
         sleep: Timeout | None = self._branches.sleeps.get(branch.awaited())
         if sleep is None and (live := branch.live_timeouts()) and self._limits_branches(live[-1]):
             sleep = live[-1]
@@ -49,7 +50,7 @@ class Sleeps:
         self._seen.add((branch, branch.latest))
         latest = next((each.latest for each in branch.lineage() if each.latest), "")
         place = digest(f"{latest} {branch.function_name()}")
-        # Another run may start other sleeps here, and a long one must not get a short one's time.
+        # Put the length in the name, so that a long sleep never gets a short one's saved time.
         self._counts[kind := f"{place}:{digest(str(float(sleep.seconds)))}"] += 1
         sleep.name = f"{kind}:{self._counts[kind]}"
         self._timers.append(sleep)
@@ -61,7 +62,7 @@ class Sleeps:
         return max(min(dues) - workflow.host.now(), 0) if dues else None
 
     def overdue(self, ready: Iterable[LenientCheckpoint]) -> list[Timeout]:
-        """Return the sleeps whose saved time has come, and before that of the `ready` outcomes."""
+        """Return the sleeps whose saved time has passed and precedes the `ready` outcomes."""
         saved = [(due, sleep) for sleep, _, due in self._named() if due is not None]
         until = min([self._workflow.host.now(), *(each.due for each in ready)]) if saved else 0
         return [sleep for due, sleep in sorted(saved, key=lambda each: each[0]) if due <= until]
@@ -71,7 +72,8 @@ class Sleeps:
         workflow, now = self._workflow, self._workflow.host.now()
         for sleep, key, due in self._named():
             left = sleep.due - asyncio.get_running_loop().time() if due is None else due - now
-            # A random pause has a new name in every run, and must not resume the job for ever.
+            # A sleep of random length gets a new name in every run, and would resume the job
+            # forever.
             if due is None and sleep.seconds % 1 and now + left > self._last_due(key) + 1:
                 continue
             if left < layout.FOREVER_S:

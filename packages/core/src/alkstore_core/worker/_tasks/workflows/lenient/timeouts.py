@@ -1,7 +1,7 @@
 """Give the asyncio timeouts that expire beside checkpoints a turn in the saved order.
 
-A saved step returns at once in a replay, so it would otherwise beat a timeout that it has lost to.
-A timeout has no name. Its token says which branch had it, and what that branch was waiting in.
+A saved step returns at once in a replay, so it would otherwise beat a timeout that beat it before.
+A timeout has no name, so its token identifies its branch and the function that was waiting.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
 MARK: Final = "@"
-"""How the token of a timeout starts."""
+"""The start of a timeout's token."""
 
 
 class Timeouts:
@@ -27,7 +27,7 @@ class Timeouts:
         self._workflow = workflow
         self._branches = branches
         self._named: dict[str, Branch] = {}
-        """Each branch by every value that its `latest` has had."""
+        """Each branch, keyed by every value that its `latest` has had."""
         self._deferred: list[Timeout] = []
 
     def entered(self, point: LenientCheckpoint) -> None:
@@ -37,7 +37,7 @@ class Timeouts:
             self._named[branch.latest] = branch
 
     def defer(self, timeout: Timeout, open_points: list[LenientCheckpoint]) -> bool:
-        """Keep a timeout for its turn if it may be racing a checkpoint, and return whether so."""
+        """Defer a timeout until its turn if it may be racing a checkpoint. Return true if so."""
         branch = timeout.branch
         is_beside = open_points and all(point.branch is not branch for point in open_points)
         if must_wait := bool(is_beside and branch.latest) or self.limits_branches(timeout):
@@ -50,7 +50,7 @@ class Timeouts:
         return self._deferred
 
     def limits_branches(self, timeout: Timeout) -> bool:
-        """Return whether it limits `asyncio.wait` for checkpoints, and so is not a library's."""
+        """Return whether a timeout belongs to an `asyncio.wait` for branches with checkpoints."""
         waited = map(self._branches.tasks.get, timeout.branch.waited_tasks())
         return any(branch and branch.latest for branch in waited)
 
@@ -80,7 +80,7 @@ class Timeouts:
         return next((each for each in live if self._place(each) == place), None)
 
     def as_failure(self, timeout: Timeout, token: str) -> LenientCheckpoint:
-        """Return a stand-in checkpoint, so that a retry undoes a timeout that nothing followed."""
+        """Return a stand-in checkpoint, so that a retry can undo a timeout that was not handled."""
         point = LenientCheckpoint(self._workflow, timeout.branch, "timeout", token, blocks=False)
         point.token, point.resets = token, ("turn",)
         return point
@@ -88,9 +88,9 @@ class Timeouts:
     def _find_sleep(self, name: str) -> Sleep | None:
         place, saved = name.partition(":")[0], self._workflow.saved
         sleeps = {s.name: s for s in self._branches.sleeps.values() if s.name.startswith(place)}
-        # A deploy may have changed its length. Then no earlier run has saved the new name.
+        # A deploy may have changed the sleep's length, which gives it a name that is not saved.
         new = (s for s in sleeps.values() if not any(key.endswith(s.name) for key in saved))
-        # One of several may belong to a new item instead.
+        # With several sleeps in this place, a new name may belong to a new item instead.
         return sleeps.get(name) or (next(new, None) if len(sleeps) == 1 else None)
 
     def _place(self, timeout: Timeout) -> str:

@@ -1,9 +1,9 @@
 """Compare the arguments of steps and children with those that earlier runs have saved.
 
-A worker lets a deploy change the arguments of a finished step, because its name says what it is.
-That is not so in `parallel` and `gather`, whose results are found by position. Nor is it so in a
-loop that numbers its steps, which shows when one gets the arguments that another had. With
-`check_arguments`, any other arguments hold the job.
+A deploy may change the arguments of a finished step, because the name identifies the step. There
+are exceptions, which hold the job. In `parallel` and `gather`, results are found by position. In a
+loop that numbers its steps, one step may get the arguments that another had. With the task option
+`check_arguments`, any change of arguments holds the job.
 """
 
 from __future__ import annotations
@@ -37,13 +37,13 @@ _DIFFER: Final = "its arguments differ from those of an earlier run"
 
 
 class Arguments:
-    """The calls of one run. In a test, `is_rehearsed`, any other arguments hold the job."""
+    """Compares the calls of one run. If `is_rehearsed`, as in tests, any change holds the job."""
 
     def __init__(self, past: Past, *, is_rehearsed: bool) -> None:
         self._past = past
         self._is_rehearsed = is_rehearsed
         self._replaced: dict[str, str] = {}
-        """The name of each saved checkpoint that has got another call, by its saved call."""
+        """The names of the saved checkpoints whose call has changed, by the old call's digest."""
         self._running: dict[str, Callable[..., Any]] = {}
         """In a test, the call of each step that has no value yet."""
 
@@ -66,7 +66,7 @@ class Arguments:
         if has_other_tasks(point, calls):
             self._past.differs(point, "its calls differ from those that an earlier run has started")
         compared = [call._compared for call in calls]
-        # Release 0.6 computes only their digest, which can change with the defaults of a model.
+        # Release 0.6 saves only a digest of the payloads, which changes with a model's defaults.
         if (payloads := [call._payload for call in calls]) != compared:
             point.fields["payloads"] = _children_digest(calls, payloads)
         identify = functools.partial(_children_digest, calls, compared)
@@ -94,7 +94,7 @@ class Arguments:
         record = peek(point.prefix + "children") or peek(point.prefix + "value")
         saved = record.get("call")
         if saved == given and "lazy" in record and record["lazy"] != point.fields.get("lazy"):
-            # Release 0.7 ignores these values, so only a workflow that asks for it is held.
+            # Release 0.7 ignored lazy values, so hold the job only with `check_arguments`.
             self._report(point, is_held=point.workflow.task.check_arguments)
         if saved == given or record.get("payloads", saved) == point.fields.get("payloads", given):
             return
@@ -115,7 +115,7 @@ class Arguments:
             point.fields["outline"] = text
 
     def _report(self, point: Checkpoint, *, is_held: bool) -> None:
-        """Hold the job of a finished checkpoint that has other arguments, or only note that."""
+        """Hold the job, or only warn, because a finished checkpoint's arguments have changed."""
         if self._past.is_declared(point.name):
             self._past.differs(point, _DIFFER)
         elif is_held:
@@ -153,7 +153,7 @@ def _call_text(call: Callable[..., Any]) -> str:
 
 
 def _digest_of(text: str) -> str:
-    # The name has two words, so this is a lambda without arguments.
+    # Detect a lambda without arguments, after the first word, which is a method's class.
     is_anonymous = text.partition(" ")[2] == "<lambda> {}"
     return ANONYMOUS * is_anonymous + digest(text)[:_LENGTH]
 
@@ -173,10 +173,10 @@ def _arguments(call: Call[Any], payload: bytes) -> object:
 
 
 def _children_outline(calls: Sequence[Call[Any]]) -> str | None:
-    # Decoding is slow, and an argument with fields is a JSON object inside that of the payload.
+    # Decoding is slow, so skip it unless a payload has a nested JSON object, which may have fields.
     if len(calls) > MAX_OUTLINED or not any(b"{" in call._payload[1:] for call in calls):
         return None
     try:
         return outline_of([(c.name, _arguments(c, c._payload)) for c in calls])
-    except CodecError:  # The child reports that.
+    except CodecError:  # The child job reports this error.
         return None

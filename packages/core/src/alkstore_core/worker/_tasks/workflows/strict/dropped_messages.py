@@ -1,8 +1,9 @@
 """Keep and report the received messages that `job.changed` has let a job skip.
 
-Their checkpoints end with the job, so each is copied to where unread messages are kept. If a later
-run receives one after all, as after a rollback, its copy goes, so that nobody sends it again. It
-stays if the job has meanwhile done work without it, since a replay does not repeat that work.
+Checkpoints are deleted with their job, so each such message is copied to the unread messages. If a
+later run receives it after all, as after a rollback, the copy is deleted so that an operator does
+not resend it. But if the job has meanwhile done work without the message, the copy is kept, because
+a replay does not repeat that work.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 def with_dropped(workflow: RunState, past: Past, settlement: Settlement) -> Settlement:
-    """Add the changes to a job's dropped messages to an attempt's outcome."""
+    """Make an attempt's outcome also update the records of the job's dropped messages."""
     ref, has_ended = workflow.context.ref, settlement.action == "ack"
     stored = workflow.peek(key := changes_key(ref, DROPPED_PART))
     before, has_acted = set(stored.get("names", ())), stored.get("acted", False)
@@ -45,7 +46,7 @@ def with_dropped(workflow: RunState, past: Past, settlement: Settlement) -> Sett
         return settlement
     if new := [each for name, each in dropped.items() if name not in before]:
         _warn(workflow, new)
-    # The time for which they are kept counts from the job's end.
+    # Write all copies again when the job ends, because their retention counts from then.
     copies = [_copy(workflow, each) for each in (dropped.values() if has_ended else new)]
     used = [_copy(workflow, past.messages[n]) for n in before & past.messages.keys() - {*dropped}]
     fields = {
@@ -66,7 +67,7 @@ def _topic(workflow: RunState, key: str) -> str:
 
 
 def _copy(workflow: RunState, key: str) -> RecordWrite:
-    """Build the record that shows the message of the checkpoint whose value has `key`."""
+    """Build the unread-message record for the `receive` whose value is saved under `key`."""
     ref, saved, version = workflow.context.ref, workflow.peek(key), workflow.saved[key].version
     topic = _topic(workflow, key)
     fields = {"state": "dropped", "topic": topic, "at": saved["to"], "value": saved["value"]}

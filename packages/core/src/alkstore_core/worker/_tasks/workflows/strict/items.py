@@ -12,12 +12,12 @@ if TYPE_CHECKING:
 
 
 async def open_fork(point: Checkpoint, given: Any) -> list[Any]:
-    """Save what a new fork is given, or else compare it. Return the items of a `map`."""
-    # The functions of `parallel` are only counted. `App.task` reads two digests for each.
+    """Save a new fork's items, or compare them with the saved ones. Return those of a `map`."""
+    # Only the number of `parallel` functions matters, but `App.task` expects two digests for each.
     listed = await items.listed(
         point, [["", ""]] * len(given) if point.kind == "parallel" else given
     )
-    # Look at the items before any wait for a turn, in which another branch may change them.
+    # Examine the items before waiting for a turn, because another branch may change them meanwhile.
     if items.is_new(point):
         encoded, problem = items.encode(point, listed), None
         if outline := outline_of(listed):

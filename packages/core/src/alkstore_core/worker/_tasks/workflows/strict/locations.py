@@ -1,4 +1,4 @@
-"""Find the application's lines in a call. Whether a job is held never depends on this."""
+"""Find the application's source lines in a call stack, for the message of a hold."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def place(frames: Iterable[FrameType], function: Callable[..., Any]) -> str:
     lines: list[str] = []
     for frame in frames:
         if module_of(frame) == "asyncio.events":
-            break  # The next frames are those that have started the event loop.
+            break  # The remaining frames belong to the code that started the event loop.
         if _is_application(frame, function):
             lines.append(f"{frame.f_code.co_filename}:{frame.f_lineno}: ")
     outer = lines[:0:-1][:_CALLERS]

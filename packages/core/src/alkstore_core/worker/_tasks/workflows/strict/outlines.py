@@ -27,13 +27,13 @@ from alkstore_core._state.keys import digest
 from alkstore_core.tasks._definition.comparing import is_encodable, text_of
 
 MAX_FIELDS: Final = 150
-"""The most optional fields in an outline. The tools read only the start of a record."""
+"""The most optional fields in an outline, since operators' tools read only a record's start."""
 
 _LENGTH: Final = 16
 _FIELD_LENGTH: Final = 5
 _CONTAINERS: Final = (list, tuple, dict, set, frozenset)
 _UNKNOWN: Final = object()
-"""The default of a field whose factory may have an effect, or return a new value each time."""
+"""Stands for a default whose factory is not called, as it may have an effect or vary."""
 
 
 def outline_of(call: object) -> str | None:
@@ -69,7 +69,7 @@ def differs_only_in_fields(saved: str, given: str | None) -> bool:
 
 
 def _has_records(value: Any) -> bool:
-    """Look for a class with fields, which is much quicker than describing plain data."""
+    """Return whether a value contains a class with fields, without the cost of describing it."""
     kind: Any = type(value)
     if not issubclass(kind, _CONTAINERS):
         return has_fields(kind)
@@ -78,13 +78,13 @@ def _has_records(value: Any) -> bool:
 
 
 class _Writer:
-    """Works like `text_of`, but collects the fields that have their defaults apart."""
+    """Describes a value like `text_of`, but collects the fields at their defaults separately."""
 
     def __init__(self) -> None:
         self.optional: dict[str, list[str]] = defaultdict(list)
-        """The values that were left out, by the classes and fields that lead to them."""
+        """The omitted values, keyed by their path of classes and fields."""
         self.unknown: set[str] = set()
-        """Those of them whose default is unknown, so that any value counts as it."""
+        """The paths in `optional` whose default is unknown, so any value counts as the default."""
 
     def text(self, value: Any, path: str) -> str:
         kind: Any = type(value)
@@ -111,7 +111,7 @@ class _Writer:
                 self.optional[inner].append(text)
             else:
                 given.append(f"{name!a}:{text}")
-        # Without its name, a class would look like another that differs only in a constant field.
+        # Include the class name, or two classes that differ only in a constant field look alike.
         return f"{kind.__name__}({','.join(given)})"
 
 

@@ -1,7 +1,7 @@
 """Replay a step that has succeeded, and whose call is unchanged, without a `Checkpoint`.
 
-Such steps are most of a long replay. Anything else about a step, including every problem that must
-be reported, is left to `engine/steps.py`.
+Such steps make up most of a long replay. All other cases, including every problem that must be
+reported, are left to `engine/steps.py`.
 """
 
 from __future__ import annotations
@@ -24,16 +24,16 @@ _PART: Final = "value"
 
 
 class SavedSteps:
-    """The shortcut for one run's steps outside branches."""
+    """The fast path for one run's steps outside forks."""
 
     def __init__(self, workflow: CheckedWorkflow) -> None:
         self._stand_in = Checkpoint(weakref.proxy(workflow), None, "step", "", blocks=False)
-        """Tells the guard that the code of a value's class is not the workflow's own."""
+        """Set as the current checkpoint while decoding, so the guard ignores a class's code."""
 
     def replay(
         self, workflow: CheckedWorkflow, name: str, call: Callable[..., Any]
     ) -> tuple[Any] | None:
-        """Pass a step and return its value in a tuple, or change nothing and return `None`."""
+        """Replay a step and return its value in a tuple, or change nothing and return `None`."""
         key = workflow.past.plain_steps.get(name)
         if key is None or self._stand_in.store.mark() >= workflow.run.lost_at:
             return None

@@ -1,7 +1,7 @@
 """Hold a job that has not caught the error of a signal whose value has the wrong type.
 
-The sender may be at fault, or a deploy that has changed the type. So the hold sets the value aside:
-a sender can replace it, and otherwise the job's next run gets it again.
+Either the sender is at fault, or a deploy has changed the type. So the hold sets the value aside. A
+sender can then replace it, and otherwise the job's next run receives it again.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 def hold_for_signal(
     workflow: Workflow, resets: list[Checkpoint], error: object
 ) -> list[Checkpoint]:
-    """Hold the job if such a signal has ended its run. Return the checkpoints to repeat.
+    """Hold the job if a mistyped signal has ended its run. Return the checkpoints to repeat.
 
     `resets` are the failures that the function has not acted on, and `error` is the uncaught one.
     """
@@ -33,7 +33,7 @@ def hold_for_signal(
             "or roll back the deploy that has changed it"
         )
         return []
-    # A fork raises the error of only one branch, but each sender should be able to correct its own.
+    # A fork raises only one branch's error, but set aside every mistyped signal for correction.
     failed = (
         p
         for p in resets
@@ -52,7 +52,7 @@ def hold_for_signal(
 
 
 def _is_outcome_of_another(point: Checkpoint) -> bool:
-    """Return whether the replay of an earlier wait, named after the signal, needs its record."""
+    """Return whether the replay of an earlier wait for the same signal needs its record."""
     workflow, key = point.workflow, layout.step(point.ref, point.signal, "waited")
     waited = workflow.times.get(key) or workflow.saved.get(key)
     return bool(point.name != point.signal and waited and json.loads(waited.value).get("had_value"))

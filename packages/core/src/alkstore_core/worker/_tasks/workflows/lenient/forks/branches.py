@@ -33,9 +33,9 @@ class LenientFork(Fork):
         super().__init__(point, functions, limit)
         version = (point.get("items") or {}).get("version")
         self.has_other_code = version != version_of(point.workflow.task.function)
-        """Whether another version of the code has started it."""
+        """Whether another version of the code started this fork."""
         self.order = 0
-        """A checksum of the order of the turns inside it; see `LenientState.order`."""
+        """A checksum of the order of the turns inside this fork; see `LenientState.order`."""
         self.whole = WholeBranches(self)
 
     def new_branch(self, key: str) -> ForkBranch:
@@ -43,7 +43,7 @@ class LenientFork(Fork):
 
 
 class LenientForkBranch(ForkBranch, Branch):
-    """A branch of an `App.task`. As a `Branch`, it knows the asyncio timeouts that it is in."""
+    """A fork branch of an `App.task`. It extends `Branch` to track its asyncio timeouts."""
 
     fork: LenientFork
     workflow: LenientState
@@ -56,10 +56,10 @@ class LenientForkBranch(ForkBranch, Branch):
         self.order: int = (fork.owner or self.workflow).order
 
     def new_checkpoint(self, kind: str, name: str, *, blocks: bool) -> LenientCheckpoint:
-        """Create a checkpoint that it is entering."""
+        """Create a checkpoint that this branch is entering."""
         point = LenientCheckpoint(self.workflow, self, kind, name, blocks=blocks)
         if self.fork.has_other_code:
-            # The code that started the fork may run the job again.
+            # Record this, because the code that started the fork may run the job again.
             point.fields["other_code"] = True
         return point
 

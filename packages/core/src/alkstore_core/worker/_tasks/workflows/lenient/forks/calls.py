@@ -59,7 +59,7 @@ def _check_functions(
         )
     if saved == given or saved == [ignoring_quoted(fingerprint, each) for each in functions]:
         return
-    # Calls of one function differ only in their arguments, so those identify them.
+    # If all branches call one function, only the arguments identify them, so those must not change.
     codes = {getattr(functools.partial(each).func, "__code__", None) for each in functions}
     is_batch = len(codes) == len({signature for signature, _ in saved + given}) == 1
     if is_batch or sorted(saved) == sorted(given):

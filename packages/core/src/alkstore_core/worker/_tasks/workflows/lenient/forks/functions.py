@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.lenient.forks.branches import LenientForkBranch
 
 YIELD_S: Final = 0.1
-"""Real seconds for which a branch keeps its turn over `asyncio.sleep(0)`, as in `job.progress`."""
+"""Real seconds for which a branch keeps its turn across `sleep(0)`, as in `job.progress`."""
 
 
 class ForkBranchFunction:
@@ -34,10 +34,10 @@ class ForkBranchFunction:
         self._branch = branch
         self._function = function
         self._has_worked = False
-        """Whether it has awaited or called something that may have had an effect."""
+        """Whether the function has awaited or called something that may have had an effect."""
 
     async def run(self) -> None:
-        """Give the branch its outcome."""
+        """Call the function or restore its saved outcome, and set the branch's value or error."""
         branch, fork, whole = self._branch, self._branch.fork, self._branch.fork.whole
         branch.task = weakref.ref(branch.runner)
         saved, started_at = whole.saved_outcome(branch), branch.workflow.host.now()
@@ -102,7 +102,7 @@ class ForkBranchFunction:
 
     @types.coroutine
     def _observe(self, work: Any) -> Generator[Any, Any, Any]:
-        """Await `work`. If it blocks while the branch is `RUNNING`, that is not in a checkpoint."""
+        """Await `work`, and give up the turn whenever it blocks outside a checkpoint."""
         branch, steps = self._branch, work if inspect.isgenerator(work) else work.__await__()
         thrown: list[BaseException] = []
         yielded_at = None
@@ -130,9 +130,9 @@ class ForkBranchFunction:
         branch.become(state)
 
     def _lose_order(self) -> None:
-        """Note that the workflow's variables may differ from run to run, if it can reach any."""
+        """Treat the order as unknown, unless the function cannot reach the workflow's variables."""
         call, fork = functools.partial(self._function), self._branch.fork
-        # The last argument of a `map` is its own copy of the item.
+        # In a `map`, the last argument is the branch's own copy of the item, so it is not shared.
         bound = *call.args[: -1 if fork.point.kind == "map" else None], *call.keywords.values()
         function = inspect.unwrap(call.func)
         is_isolated = inspect.isfunction(function) and not function.__closure__
@@ -141,7 +141,7 @@ class ForkBranchFunction:
 
 
 def _is_early(branch: LenientForkBranch, error: Exception) -> bool:
-    """Return whether a branch raises before its saved checkpoints, except for a new step."""
+    """Return whether a branch raised before its saved checkpoints, unless a new step raised."""
     sources = (each for each in branch.workflow.failures.raised if each.error is error)
     is_new = any("inserted" in each.fields or each.original for each in sources)
     return branch.is_behind() and not (branch.failures or is_new)
@@ -152,7 +152,7 @@ def _check_return(branch: LenientForkBranch, *, has_awaited: bool) -> None:
     fork, replay = branch.fork, branch.workflow.replay
     if not branch.is_behind() or branch.is_stopped:
         return
-    # A deploy may remove checkpoints, but beside another `await` that looks like a decision.
+    # A deploy may remove checkpoints, but after an outside `await` the skip looks like a decision.
     if has_awaited or not (fork.has_other_code or replay.is_last_from_other_code(branch.name)):
         fork.point.fail(
             f"branch {branch.key!r} returned before {replay.last(branch.name)!r}, "

@@ -32,15 +32,15 @@ class LenientReplay(Replay):
         super().__init__(workflow)
 
     def is_last_from_other_code(self, branch: str) -> bool:
-        """Return whether other code than that which started its fork has saved `last`."""
+        """Return whether a branch's last checkpoint was saved by other code than its fork's."""
         return self._latest[branch] in self._from_other_code
 
     def unreached_effects(self, branch: str) -> set[str]:
-        """Return those of a branch's `effects` that it has not got to in this run."""
+        """Return the names in a branch's `effects` that it has not reached in this run."""
         return self.effects.get(branch, set()).difference(self._entered)
 
     def note_mismatch(self, point: Checkpoint) -> None:
-        """Note that a saved checkpoint has got other arguments, which must not be a sibling's."""
+        """Record that a saved checkpoint's arguments differ. Fail if it swapped with a sibling."""
         self._mismatched.add(point.name)
         self.check_new(point, may_have_moved=False)
 
@@ -80,7 +80,10 @@ def _reject_move(point: Checkpoint, other: str) -> NoReturn:
 
 
 def check_move(workflow: LenientState, point: Checkpoint) -> bool:
-    """Fail the job if a new checkpoint has moved. Return whether one in a sibling may have."""
+    """Fail the job if a checkpoint has moved into a branch from outside its fork.
+
+    Return whether one may have moved into a sibling branch, so that this one must wait.
+    """
     fork_branch = point.fork_branch
     replay, local = workflow.replay, point.name.removeprefix(f"{fork_branch.name}/")
     if point.kind in {*FORKS, "branch"} or point.name in replay.effects.get(fork_branch.name, ()):
@@ -100,7 +103,7 @@ def check_move(workflow: LenientState, point: Checkpoint) -> bool:
 
 
 async def undo_forks(point: Checkpoint) -> None:
-    """Delete the forks that this run has opened to no effect, which the old code would miss."""
+    """Delete the new forks that have had no effect, since rolled-back code would not reach them."""
     workflow, obsolete = point.workflow, list[tuple[str, str]]()
     workflow.has_advanced = False  # So that a deploy check returns the job to its wait.
     known = (*workflow.saved.values(), *workflow.deferred.values(), *workflow.times.values())

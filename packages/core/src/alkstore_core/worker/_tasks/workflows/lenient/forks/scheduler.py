@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 STALL_S: Final = 30.0
 """Real seconds for which branches that await something else may hold up all the others."""
 LOCK_STALL_S: Final = 1.0
-"""The same on a manual clock if they are at locks, because it moves only between runs."""
+"""Replaces `STALL_S` for branches at locks on a manual clock, which moves only between runs."""
 LOCK_RETRY_S: Final = 300
 """Seconds until a job runs again if a branch was at a lock, which another job may have held."""
 
@@ -42,8 +42,8 @@ class LenientScheduler(Scheduler):
     def _stop_branches(self) -> None:
         super()._stop_branches()
         if (ending := self._workflow.ending) is not None:
-            # In a race, a branch may await something that never comes, and count on losing.
-            # A worker that is stopping gives it the rest of the grace period.
+            # In a race, a branch may await something that never comes, and rely on being cancelled.
+            # If the worker is stopping, the branch gets the rest of the grace period instead.
             racers = [] if isinstance(ending, Parked) else self._awaiting()
             stopped = list(filter(_is_replayable, self._awaiting()))
             stopped += [each for each in racers if each.races() or each.lost_races()]

@@ -1,8 +1,8 @@
 """Save the outcome of a branch that has no checkpoint, as if the whole branch were a step.
 
-That keeps `job.map("mail", send_mail, users)` from sending again in every run. An exception is
-an item for which the function returns at once, although it has checkpoints for other items. That
-branch has only skipped its item, and is replayed like the others.
+This keeps `job.map("mail", send_mail, users)` from sending the mail again in every run. But if the
+function has checkpoints for other items, and returns at once for this one, then the branch has only
+skipped its item. It is replayed like the others.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ class WholeBranches:
         self.has_checkpoints = self._is_map and not replay.branches.isdisjoint(names)
         """Whether this is a `map` whose function has entered a checkpoint for any item."""
         self.has_skipped = False
-        """Whether this run has skipped a branch that it would replay if `has_checkpoints`."""
+        """Whether this run has restored a branch that must be replayed if `has_checkpoints`."""
         self._ended: set[str] = set()
         """The keys of the branches that have a saved outcome."""
 
@@ -103,7 +103,10 @@ class WholeBranches:
             branch.fork.point.mismatch(problem)
 
     async def replay(self, branch: ForkBranch, call: Callable[[], Awaitable[None]]) -> bool:
-        """End a branch of an `App.workflow` as it has ended under `App.task`, if that is saved."""
+        """Replay, under `App.workflow`, a branch that `App.task` saved as a whole.
+
+        Return false, and do nothing, if the branch has no such outcome.
+        """
         if (saved := self.saved_outcome(branch)) is None:
             return False
         if "error" in saved and "value" not in saved:
@@ -122,7 +125,7 @@ class WholeBranches:
 
 
 async def keep_error(branch: ForkBranch, saved: dict[str, Any]) -> None:
-    """Save an unsavable error as its class and message, so that the branch never runs again."""
+    """Save an unencodable error as its class and message, so that the branch never runs again."""
     point, workflow = branch.fork.point, branch.workflow
     if "class" not in saved:  # Release 0.5 has saved only the text.
         problem = f"the error of branch {branch.key!r} can only be replayed as TaskFailed"
