@@ -126,10 +126,10 @@ def _enums(value: object, annotation: Any, warn: Callable[[str, str], None]) -> 
     because it could take a large value over the size limit.
     """
     names: list[str] = []
-    marks: list[str] = []
+    numbers: list[str] = []
 
     @functools.cache
-    def mark(kind: type) -> str:
+    def number_of(kind: type) -> str:
         with contextlib.suppress(CodecError):  # If the class cannot be imported, save the value.
             if _prints_values(kind) and _class_named(name := class_name(kind)) is kind:
                 names.append(name)
@@ -143,10 +143,10 @@ def _enums(value: object, annotation: Any, warn: Callable[[str, str], None]) -> 
         return chr(0)
 
     if not encoder_for(value) and _is_untyped(annotation):
-        _map_scalars(value, lambda scalar: marks.append(mark(scalar.__class__)))
+        _map_scalars(value, lambda scalar: numbers.append(number_of(scalar.__class__)))
     if not names:
         return {}
-    return {"enums": [names, base64.b64encode(zlib.compress("".join(marks).encode())).decode()]}
+    return {"enums": [names, base64.b64encode(zlib.compress("".join(numbers).encode())).decode()]}
 
 
 @functools.lru_cache(maxsize=256)
@@ -164,7 +164,7 @@ def _prints_values(kind: type) -> bool:
 
 
 def _with_enums(value: Any, names: list[str], packed: str) -> Any:
-    marks = map(ord, zlib.decompress(base64.b64decode(packed)).decode())
+    numbers = map(ord, zlib.decompress(base64.b64decode(packed)).decode())
 
     @functools.cache
     def member(name: str, scalar: object) -> Any:
@@ -178,7 +178,7 @@ def _with_enums(value: Any, names: list[str], packed: str) -> Any:
         equal = [each for each in kind if each == scalar] if issubclass(kind, Enum) else []
         return equal[0] if len(equal) == 1 else codec_of(kind).decode(scalar)
 
-    return _map_scalars(value, lambda v: member(names[n - 1], v) if (n := next(marks)) else v)
+    return _map_scalars(value, lambda v: member(names[n - 1], v) if (n := next(numbers)) else v)
 
 
 def _map_scalars(value: Any, function: Callable[[Any], Any]) -> Any:

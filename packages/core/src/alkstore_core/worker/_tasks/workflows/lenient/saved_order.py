@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
     from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
-_NOT_OUTCOMES: Final = ("+", timeouts.MARK)
+_NOT_OUTCOMES: Final = ("+", timeouts.PREFIX)
 
 Change = tuple[str, str | None, str]
 """A changed argument: its parameter, the digest of its old value if any, and of its new one."""

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches, Timeout
     from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
-MARK: Final = "@"
+PREFIX: Final = "@"
 """The start of a timeout's token."""
 
 
@@ -62,12 +62,12 @@ class Timeouts:
     def new_token(self, timeout: Timeout) -> str:
         """Return the token of a turn for this timeout."""
         if isinstance(timeout, Sleep):
-            return f"{MARK} {timeout.name} sleep {new_id()}"
-        return " ".join((MARK, timeout.branch.latest, self._place(timeout), new_id()))
+            return f"{PREFIX} {timeout.name} sleep {new_id()}"
+        return " ".join((PREFIX, timeout.branch.latest, self._place(timeout), new_id()))
 
     def find(self, token: str | None) -> Timeout | None:
         """Return the running timeout that a saved token stands for, if there is one."""
-        if not (token and token.startswith(MARK)):
+        if not (token and token.startswith(PREFIX)):
             return None
         _, name, place, _ = token.split(" ")
         if place == "sleep":
