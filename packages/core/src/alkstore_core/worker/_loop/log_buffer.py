@@ -32,10 +32,10 @@ class LogBuffer:
     """
 
     key: str = ""
-    """The key of its record, from the first try to write that."""
+    """The key of the log's record. It is empty until the first write is prepared."""
     stacks: Sequence[object] = ()
     has_changed: bool = False
-    """Whether the record lacks some of its lines or stacks."""
+    """Whether there are lines or stacks that the stored record does not have yet."""
 
     def __init__(self, ttl: int, now: Callable[[], float]) -> None:
         self.ttl = ttl
@@ -46,7 +46,7 @@ class LogBuffer:
         self._tail: deque[bytes] = deque()
         self._head_size = self._tail_size = self._omitted = self._confirmed = 0
         self.replayed: deque[bytes] = deque(maxlen=REPLAYED_LINES)
-        """The last lines that were left out because an earlier run has them."""
+        """The latest lines of a replay, which are left out because an earlier run logged them."""
 
     @property
     def is_empty(self) -> bool:
@@ -70,16 +70,19 @@ class LogBuffer:
                 self._omitted += 1
 
     def set_stacks(self, stacks: Sequence[object]) -> None:
-        """Note where the run is now."""
+        """Record the run's current call stacks."""
         if stacks and stacks != self.stacks:
             self.stacks, self.has_changed = stacks, True
 
     def confirm(self) -> None:
-        """Exempt the lines so far from `mark_replayed`."""
+        """Protect the lines so far, so that `mark_replayed` does not remove them."""
         self._confirmed = len(self._head)
 
     def mark_replayed(self) -> None:
-        """Take back the latest lines. An `App.task` learns at its first step that it replays."""
+        """Move the lines since `confirm` to `replayed`, unless the log is already stored or long.
+
+        An `@app.task` job finds out only at its first checkpoint that it is replaying.
+        """
         with self._lock:
             if not (self.key or self._tail):
                 self.replayed.extend(self._head[self._confirmed :])

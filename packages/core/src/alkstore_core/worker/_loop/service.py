@@ -161,7 +161,6 @@ def _error_of(task: asyncio.Task[None]) -> BaseException | None:
 
 
 async def pass_on(stop: StopToken, ending: StopToken) -> None:
-    """Set `ending` when `stop` is set."""
     await stop.wait()
     ending.stop()
 

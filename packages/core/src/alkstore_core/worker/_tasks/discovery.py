@@ -83,8 +83,9 @@ class Discovery:
                 if fired or began >= due:
                     await self.search()
                     due = began + FULL_SEARCH_S
-                # A worker without queues takes no turns. If its store is on standby, that is for
-                # other handlers, and the process on duty may not serve these tasks.
+                # On standby, leave the search to the worker on duty, unless this worker has no
+                # queues yet. It then has no such peers: the store is on standby for other handlers,
+                # and the process on duty for those may not serve these tasks.
                 elif not (self._known and records.can_skip_check(NEW_PAIRS_S)):
                     await self.search(full=False)
                     pause = min(max(NEW_PAIRS_S, COST * (time() - began)), LONGEST_PAUSE_S)

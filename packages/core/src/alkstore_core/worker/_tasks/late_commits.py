@@ -1,7 +1,7 @@
 """Follow a SQLAlchemy transaction that a step has left open, to learn whether it commits.
 
-SQLAlchemy reports a commit only before it begins. It counts as done once the transaction has ended
-without an error.
+SQLAlchemy's `commit` event fires before the commit, and no event fires after it. A commit therefore
+counts as successful once its transaction has ended without an error.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ _watched: Final[weakref.WeakKeyDictionary[Any, weakref.WeakSet[LateCommit]]] = (
 
 
 class LateCommit:
-    """The fate of what a connection has written so far."""
+    """Tracks whether a connection's writes so far are committed, rolled back or still open."""
 
     def __init__(self, connection: Any) -> None:
         self._transaction = connection.get_transaction()

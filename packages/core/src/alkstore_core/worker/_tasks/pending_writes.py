@@ -1,7 +1,7 @@
 """Follow the writes on SQLAlchemy connections whose drivers do not report an open transaction.
 
-The statements show which write may be uncommitted. The database then confirms it, because
-SQLAlchemy does not notice a commit on the driver's own connection.
+The executed statements show which write may be uncommitted. `needs_commit` then asks the database,
+because SQLAlchemy does not notice a commit made directly on the driver's connection.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class _Write(NamedTuple):
     context: Any
     """The statement's `ExecutionContext`."""
     has_count: bool
-    """Whether its row count is that of the changed rows. After `WITH`, it may be a query's."""
+    """Whether `rowcount` counts changed rows. For a `WITH` statement, it may count result rows."""
     later_savepoints: set[str]
 
     def is_pending(self) -> bool:
@@ -84,7 +84,10 @@ class PendingWrites:
 def effect_of(
     statement: str, connection: Any, later_savepoints: set[str]
 ) -> Literal["commit", "rollback"] | None:
-    """Return what a statement does to an earlier write, and note the savepoint that it sets."""
+    """Return whether a statement commits or rolls back an earlier write, or `None`.
+
+    `later_savepoints` has the savepoints set since that write, and this function adds to it.
+    """
     if found := _SAVEPOINT.match(statement):
         later_savepoints.add(found[1])
     elif found := _END.match(statement):

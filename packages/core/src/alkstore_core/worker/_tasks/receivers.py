@@ -25,10 +25,10 @@ WAIT_S: Final = 0.25
 """The most real seconds for which a `receive` waits before it suspends its job."""
 
 POLL_S: Final = 0.01
-"""How soon a waiting job notices that it must give up its slot."""
+"""Seconds between a waiting job's checks whether it must give up its slot."""
 
 READ_S: Final = 0.1
-"""How often to read if the store polls, because its own next poll may come after `WAIT_S`."""
+"""Seconds between reads if the store polls, because its next poll may come after `WAIT_S`."""
 
 
 class Receivers:
@@ -72,7 +72,7 @@ class Receivers:
         return isinstance(signals, MayPoll) and signals.is_polling
 
     def head_start(self) -> float:
-        """Return how long to put off a message's watches, whose queries would slow its job down."""
+        """Return the seconds for which `Watcher` should pause, so that waiting jobs read first."""
         return POLL_S if self._waiting else 0
 
     async def listen(self) -> None:

@@ -94,7 +94,6 @@ class Routing:
         }
 
     def named_groups(self) -> list[QueueGroup]:
-        """Return the `QueueGroup` of each declared queue."""
         return [self._group("queue", queue, limit) for queue, limit in self.named.items()]
 
     def usual_names(self) -> list[str]:
@@ -186,7 +185,8 @@ class Routing:
         is_usual = name == task_queue(task.name, task.queue)
         queue = self._queue_of(task, stored_under)
         order = (list(self.named) if self.chosen is None else self.chosen) if self.in_order else ()
-        # Any task may have a route in any named queue, so a listed queue must keep its own place.
+        # Rank by the queue if it is listed, and only otherwise by the task. All tasks share the
+        # queue's group, so a listed task would otherwise raise the whole queue's rank.
         listed_as = queue if queue in order else task.name
         rank = order.index(listed_as) if listed_as in order else len(order)
         if queue is None:

@@ -16,7 +16,7 @@ MAX_THREADS: Final = 20
 
 
 class ThreadLimit:
-    """Lets a worker's steps use `MAX_THREADS` threads. Beyond that, each job still gets one.
+    """Limits a worker's steps to `MAX_THREADS` threads, but always allows each job one.
 
     It is thread-safe, because a plain task can run steps on an event loop of its own.
     """

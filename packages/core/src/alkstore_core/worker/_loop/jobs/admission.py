@@ -35,7 +35,7 @@ class Admission:
         return runs
 
     def started(self, runs: Iterable[Run]) -> None:
-        """Note that admitted jobs have started, if `Run.task` is set, or else will not start."""
+        """Record which admitted jobs have started. Those without a `Run.task` will not start."""
 
     def committed(self, batch: Committed) -> None:
         """Free the locks and limits of jobs whose outcomes have been committed."""

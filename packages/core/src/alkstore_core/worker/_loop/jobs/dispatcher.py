@@ -1,4 +1,4 @@
-"""Take a worker's jobs from their claim to their start."""
+"""Claim jobs, check that they may start, and start an asyncio task for each."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ class Dispatcher:
         return not (self.stopping or intake.prefetches(most)) and intake.wants(most)
 
     async def claim(self) -> None:
-        """Make one claim, and start its jobs or keep them as prefetched."""
+        """Claim a batch of jobs, and either start them or keep them as prefetched jobs."""
         try:
             if count := self.wanted_ahead():
                 self._is_claiming = True
@@ -83,19 +83,19 @@ class Dispatcher:
                     return
             if self.wants_slots():
                 await self._claim_for_slots()
-        except Exception as error:  # noqa: BLE001 - raised once everything has ended.
+        except Exception as error:  # noqa: BLE001 - `Runner.run` raises it after the shutdown..
             self._fail(error)
         finally:
             self._intake.end_claim()
             self._completer.logs.has_claimed.set()
 
     def admitted(self, rejected: int) -> None:
-        """Go on after prefetched jobs were checked, and `rejected` of them may not start."""
+        """Start the prefetched jobs that passed admission. `rejected` is how many did not."""
         self._prefetch.count(rejected, rejected)
         self.slot_freed()
 
     def slot_freed(self) -> None:
-        """Wake the loop, and have the next prefetched jobs started."""
+        """Wake the worker's loop, and arrange for prefetched jobs to start in the free slots."""
         if self.seat is not None:
             self.seat.changed()
             if self._prefetched.in_slots:
@@ -118,7 +118,8 @@ class Dispatcher:
 
     def _start_prefetched(self, free: int) -> bool:
         if runs := self._prefetched.take(free):
-            # The caller has the context variables of a job that has ended, or of another shard.
+            # Use the loop's context variables. The caller's may be those of a job that has ended,
+            # or of another shard.
             self.context.run(self._start, runs)
             self._prefetched.admission.started(runs)
             self._alarm.ring()

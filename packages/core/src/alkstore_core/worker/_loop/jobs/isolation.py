@@ -36,7 +36,7 @@ This includes `DRAIN_S`.
 """
 
 RECENT_S: Final = 60.0
-"""How long a crash counts as recent after a worker has claimed a job that it interrupted.
+"""Seconds for which a crash counts as recent, from the claim of a job that it interrupted.
 
 During that time, other overdue jobs on their last attempt also run alone; see `is_suspect`.
 """

@@ -46,7 +46,7 @@ class Linger:
             self._next_skips = 0
 
     async def until(self, is_done: Callable[[], object], seconds: float) -> None:
-        """Return when `is_done`, which is checked as handlers end, or after `seconds`."""
+        """Wait up to `seconds` for `is_done()` to be true. Check it whenever a handler ends."""
         self._expired = False
         timer = asyncio.get_running_loop().call_later(seconds, self._expire)
         try:

@@ -1,7 +1,7 @@
 """Store the logs of runs, without ever putting an outcome at risk.
 
-A log joins the first try to commit its run's outcome. If that fails, the outcome is retried alone,
-and the log is written after it.
+A run's log is written in the same commit as its outcome. If that commit fails, the outcome is
+retried without the log, and the log is written afterwards.
 
 A job's row does not show whether the job has run before, since snoozes and redrives reuse attempt
 numbers. So each batch of writes first reads the earlier logs, to number, trim and renew them.
@@ -43,7 +43,7 @@ TICK_S: Final = 0.5
 """The real seconds between checks for runs that have become long."""
 TICKS_PER_WRITE: Final = 10
 SLICE_S: Final = 0.01
-"""The seconds for which sampling may hold up the event loop."""
+"""The seconds for which sampling stacks may block the event loop before it yields."""
 RUNS_PER_WRITE: Final = 100
 
 _log = logging.getLogger(LOOP_LOGGER)
@@ -69,10 +69,10 @@ class LogWriter:
         self.running: set[Run] = set()
         """The unfinished runs whose logs are to be written."""
         self.ended: dict[Run, bool] = {}
-        """The runs whose outcome was saved without their log, and whether it finished the job."""
+        """The runs whose outcome was saved without their log. The value is true for an ack."""
 
     async def read_ahead(self, claimed: Callable[[], Iterable[Run]]) -> None:
-        """Find out which claimed jobs have earlier logs while they run, until cancelled."""
+        """Check in the background which claimed jobs have logs of earlier runs, until cancelled."""
         while await self.has_claimed.wait():
             self.has_claimed.clear()
             await self._find_logs(run for run in claimed() if run.route.executor.keeps_logs)
@@ -81,21 +81,22 @@ class LogWriter:
         prefixes = {r: log_prefix(r.ref) for r in runs if r.has_logs is None and not r.finished}
         try:
             filled = await self._records.filled_prefixes(prefixes.values())
-        except Exception:  # noqa: BLE001 - their writes then read for themselves.
+        except Exception:  # noqa: BLE001 - `_prepare` then reads each job's logs.
             filled = set(prefixes.values())
         for run, prefix in prefixes.items():
-            # The log of a failed attempt may still be on its way.
+            # An earlier attempt may have a log that is not committed yet.
             run.has_logs = prefix in filled or run.job.attempts > 1
 
     async def follow(self, runs: Iterable[Run]) -> None:
-        """Keep the stored logs of the long ones among `runs` up to date, until cancelled."""
+        """Regularly store the logs of the `runs` that are older than `LONG_S`, until cancelled."""
         for tick in itertools.count():
             await asyncio.sleep(TICK_S)
             long_since, pause_at = time.monotonic() - LONG_S, time.monotonic() + SLICE_S
             for run in tuple(runs):
                 if (log := run.log) is None or log.began > long_since:
                     continue
-                # After its first write, a run shares one commit with the others.
+                # Write a run's first log at once. Later writes use the same tick, to share a
+                # commit.
                 if not (log.stacks or log.key) or tick % TICKS_PER_WRITE == 0:
                     self.update(run)
                     if time.monotonic() >= pause_at:
@@ -111,7 +112,7 @@ class LogWriter:
                 self._ready()
 
     async def attach(self, batch: Batch) -> Batch:
-        """Return those of the outcomes that have a log to store, each with the writes for it."""
+        """Return a copy of each outcome that has a log, with the writes for that log added."""
         runs = {run: each.action == "ack" for run, each in batch.items() if run.log is not None}
         try:
             writes = await self._prepare(runs) if runs else {}
@@ -135,7 +136,8 @@ class LogWriter:
 
     async def flush(self) -> None:
         """Try once to write the queued logs."""
-        # Without its claim, a hung thread could bring back the log of a job that has been deleted.
+        # Skip running jobs whose claims have expired. Such a job may have been deleted, and a write
+        # would recreate its log.
         now = self._records.store.mark()
         claimed = [(run, False) for run in self.running if not run.finished and now < run.until]
         ended, self.ended, self.running = self.ended, {}, set()
@@ -163,7 +165,7 @@ class LogWriter:
             await (await self._records.writer()).discard_records(sorted(deletions))
 
     async def _prepare(self, runs: dict[Run, bool]) -> dict[Run, _Writes]:
-        """Build the writes of runs, which are given with whether each has finished its job."""
+        """Build the log writes of each run. Its value in `runs` is true if its job is finished."""
         logs = {run: run.log for run in runs if run.log is not None}
         complete = {run for run in runs if run.finished}
         unread = [

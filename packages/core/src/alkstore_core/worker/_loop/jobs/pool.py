@@ -315,7 +315,8 @@ def _wanting_slots(seats: Sequence[Seat]) -> list[Seat]:
     def prefetches(member: Member) -> bool:
         prefetched, prefetch = member.intake.prefetched, member.intake.prefetch
         will_claim = prefetch.is_on and member.intake.has_backlog()
-        # Keep slots for jobs that are on their way. A slow job could take one for a long time.
+        # Keep slots for a loop that is about to have jobs again. Otherwise another shard's slow job
+        # could take such a slot, and occupy it for a long time.
         expects = claiming and (prefetched.returning or will_claim)
         return bool(prefetched or expects or (will_claim and prefetch.slots_to_keep))
 

@@ -27,23 +27,23 @@ QUICK_S: Final = MAX_WAIT_S / 2
 """The most seconds of work to prefetch. Jobs that take longer on average are not prefetched."""
 
 BATCH_S: Final = 0.025
-"""The fewest seconds of work to prefetch. Smaller claims cost much more CPU per job."""
+"""Prefetch at least this many seconds of work, because smaller claims cost more CPU per job."""
 
 SHORTEST_S: Final = 0.002
 """Run times below this count as equal, because they are mostly the worker's own overhead."""
 
 RECENT: Final = 32
-"""The number of jobs over which the share of misses is averaged."""
+"""The number of recent jobs over which the fraction of misses (see `Prefetch`) is averaged."""
 
 MOST_MISSES: Final = 0.3
-"""With a larger share of misses, claims for free slots are as fast as prefetching."""
+"""With a larger fraction of misses, prefetching is no faster than claiming for free slots."""
 
 MOST_SPREAD: Final = 3
-"""The largest factor by which a claim makes up for queues that have fewer jobs than it asks for."""
+"""The largest factor by which a claim is enlarged when many queues have only a few jobs."""
 
 
 class Plan(NamedTuple):
-    """The arguments of a claim. With `excluded`, they are those of `Session.claim_ahead`."""
+    """The arguments of a claim. It uses `Session.claim_ahead` unless `excluded` is `None`."""
 
     shares: list[Share]
     excluded: Collection[str] | None = None
@@ -53,9 +53,9 @@ class Plan(NamedTuple):
 class Prefetch:
     """Decides when to claim ahead, and how many jobs.
 
-    A *miss* is a job that cannot be prefetched: it needs a free slot, or was not admitted. A claim
-    stops in each queue at the first job that gets no slot, and the worker keeps slots free for the
-    next.
+    A *miss* is a job that cannot be prefetched, because it needs a free slot or was not admitted. A
+    claim takes only as many jobs that need a slot as it has slots for, and stops in each queue
+    before the next such job. The worker then keeps slots free for the following claim.
     """
 
     def __init__(self, slots: Slots, prefetched: PrefetchedJobs, *, enabled: bool) -> None:
@@ -64,7 +64,7 @@ class Prefetch:
         self._size = slots.limit
         self._enabled = enabled
         self._misses = 1.0
-        """The share of misses among recent jobs."""
+        """The fraction of recent jobs that were misses."""
         self._is_saturated = False
         """Whether the last claim suggests that there are more jobs than free slots."""
         self._rate = self._counted_at = self._claim_seconds = 0.0
@@ -72,7 +72,7 @@ class Prefetch:
         self._dry_until = 0.0
         self._last_misses: list[Run] = []
         self.most_slots = slots.limit // 2
-        """The most free slots to keep for a claim. The others go on starting prefetched jobs."""
+        """The most slots to keep free for a claim. Prefetched jobs may use all the others."""
         self._keep = 0
         self._spread = 1.0
         """How many times more jobs and queues to ask for, because many queues have few jobs."""
@@ -87,7 +87,8 @@ class Prefetch:
 
     @property
     def _most_misses(self) -> float:
-        # A claim should find two jobs per slot before it runs out of slots for misses.
+        # Prefetching pays only if a claim can take two jobs for each of the worker's slots before
+        # its misses have used up `most_slots`.
         return min((self.most_slots + 1) / (2 * self._size), MOST_MISSES)
 
     @property
@@ -98,7 +99,8 @@ class Prefetch:
     @property
     def free(self) -> int:
         """How many slots a claim could fill now."""
-        # A job counts against the concurrency of its task and queue only once it has started.
+        # Report no free slot until the last claim's misses have started. Only then do they count
+        # against the concurrency limits of their tasks and queues.
         return (
             self._slots.free
             if self._prefetched.in_slots.keys().isdisjoint(self._last_misses)
@@ -114,9 +116,11 @@ class Prefetch:
     def wanted(self) -> int:
         """Return how many jobs to claim now, which is none while enough are prefetched."""
         prefetched, rate = self._prefetched, self._measure_rate()
-        # The second half must last for two round trips, as a claim may have to wait for a commit.
+        # The next claim begins when half of the prefetched jobs are left. Those must last for two
+        # round trips, because the claim may have to wait for a commit.
         seconds = min(max(4 * self._claim_seconds, BATCH_S * len(self.shards)), QUICK_S)
-        # The engine reads or locks the jobs after the one at which it stops, so ask for few more.
+        # Ask for only a few more jobs than the claim is likely to reach before a miss stops it,
+        # because the engine also reads or locks the jobs that it does not return.
         reach = RECENT + 2 * (self.slots_to_keep + 1) / max(self._misses, 1 / CHUNK)
         depth = min(int(min(rate * seconds, reach)), CHUNK)
         if not depth:
@@ -126,7 +130,8 @@ class Prefetch:
         enough = max(depth * (0.75 if self.slots_to_keep else 0.5), rate * lead)
         has_enough = prefetched and sum(map(len, self.shards)) > min(enough, depth)
         if self._slots.refills and self.most_slots:
-            # Claim now: a limited task cannot make up for the time that it waits.
+            # A task with a limit has room for another job. Claim early, because its limit keeps it
+            # from catching up on lost time later.
             has_enough = len(prefetched) > depth
         if not depth or has_enough or prefetched.bytes >= self._slots.claim_bytes / 2:
             return 0
@@ -139,11 +144,13 @@ class Prefetch:
     ) -> Plan:
         """Divide `count` jobs among the queues.
 
-        The queues whose jobs need free slots stay in the request, so that none is overtaken.
+        Queues whose jobs cannot be prefetched are included too, so that jobs of other queues do not
+        overtake theirs.
         """
         size, excluded = self._size, set[str]()
         slow = sum([each.running for each in executors if each.duration.seconds > QUICK_S])
-        # Leave slots for prefetched jobs, or a later job could keep them waiting for a long time.
+        # Offer misses at most half of the slots that slow jobs do not occupy. Otherwise slow misses
+        # could take every slot, and keep the prefetched jobs waiting.
         self._spare_slots = (size - slow) // 2
         slots = max(min(self.free, self.most_slots, self._spare_slots), 0)
 
@@ -156,7 +163,8 @@ class Prefetch:
         def group_room(group: QueueGroup) -> int:
             most = group.room() if group.limit < size else count
             if len(groups) > 1:
-                # Slow jobs would in time take all slots from the other queues.
+                # Limit a queue of slow jobs to an equal part of the slots, or it would eventually
+                # occupy them all.
                 are_slow = [route.executor.duration.seconds > QUICK_S for route in group.ready]
                 due = math.ceil(size / len(groups)) - group.running
                 if all(are_slow) or (any(are_slow) and due <= 0):
@@ -188,7 +196,7 @@ class Prefetch:
     def observe(
         self, plan: Plan, runs: list[Run], free: int, seconds: float, empty: Collection[str]
     ) -> list[Share]:
-        """Learn from a claim, and return the shares that have had their turn.
+        """Update the estimates after a claim, and return the shares whose queues were served.
 
         Args:
             plan: What it asked for.
@@ -209,13 +217,14 @@ class Prefetch:
             self._spread = min(asked / max(len(runs), 1), MOST_SPREAD)
         if short:
             self._is_saturated = len(misses) == plan.slots and self.most_slots > 0
-        # Each share that stopped needs a slot more than it has used.
+        # Each share that stopped early needs one slot more in the next claim than it used in this.
         used = [sum([run.route.queue in share.queues for run in misses]) for share in short]
         keep = min(len(short) + sum(used), self._spare_slots)
-        # Slots that ran empty during this claim cost nothing to keep during the next.
+        # Slots that are still free after this claim can be kept for the next one at no cost.
         keep = max(keep, min(self._slots.free // 2, self._spare_slots), 1)
         self._keep = keep if misses or short else 0
-        # A task's first job always needs a slot, which says nothing about the jobs after it.
+        # Do not count the misses of a task whose duration is still unknown. Its first job always
+        # needs a slot, which says nothing about its later jobs.
         self.count(len(runs), sum([r.route.executor.duration.seconds < math.inf for r in misses]))
         self._measure_rate()
         self._dry_until = 0.0
@@ -225,8 +234,8 @@ class Prefetch:
     def filled(self) -> None:
         """Note that prefetched jobs were offered the free slots.
 
-        While most slots wait for the database, the rate is not measured. It would fall, and the
-        next claims would be even smaller.
+        Stop measuring the job rate while most slots are waiting for a claim or for admission. The
+        rate would fall, which would make the next claims even smaller.
         """
         is_dry = not self._prefetched or len(self._prefetched.in_slots) > self._size // 2
         if is_dry != bool(self._dry_until):
@@ -234,9 +243,10 @@ class Prefetch:
             self._dry_until = self._counted_at + MAX_WAIT_S if is_dry else 0.0
 
     def count(self, jobs: int, misses: int) -> None:
-        """Update the share of misses."""
+        """Add `jobs` jobs, of which `misses` were misses, to the moving average."""
         if jobs:
-            # The cap keeps the warm-up equally short where fewer misses are allowed.
+            # Cap the average in proportion to its threshold, so that prefetching resumes after the
+            # same number of jobs, however low that threshold is.
             self._misses = min(self._misses, self._most_misses / MOST_MISSES)
             self._misses += (misses / jobs - self._misses) * -math.expm1(-jobs / RECENT)
 
@@ -254,7 +264,7 @@ class Prefetch:
         return self._rate
 
     def _rivals(self, groups: Collection[QueueGroup]) -> list[QueueGroup]:
-        """Return the queues that compete for slots: those of the best rank that can use one."""
+        """Return the queues that have the best rank among those that can use a slot."""
         able = [each for each in groups if each.limit >= self._size or each.room() > 0]
         able = [each for each in able if max(map(self._room, each.ready)) > 0]
         # A queue at its limit can use a slot again as soon as one of its quick jobs ends.

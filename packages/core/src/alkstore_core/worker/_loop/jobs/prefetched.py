@@ -16,14 +16,14 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.state import Run
 
 MAX_WAIT_S: Final = 0.1
-"""The most seconds that a prefetched job waits for a slot, and then in it for its admission."""
+"""The most seconds that a prefetched job waits for a slot, and again for its admission."""
 
 
 class PrefetchedJobs:
     """The jobs that were claimed ahead and have not started.
 
-    They wait in line for slots while `admit` checks them. A job that is not admitted when its turn
-    comes reserves its slot, and the jobs behind it use the others.
+    They wait in line for slots while `admit` checks them. If a job gets a slot before its check has
+    ended, it reserves that slot, and the jobs behind it use the other slots.
 
     Args:
         slots: The worker's capacity.
@@ -49,20 +49,19 @@ class PrefetchedJobs:
         self._timer: asyncio.TimerHandle | None = None
         self.admission = Admission()
         self.is_outdated = False
-        """Whether the jobs of the claim in progress must go back."""
+        """Whether the jobs of the claim in progress must be released when they arrive."""
         self.had_checks = False
         """Whether the last claim's jobs needed another round trip for their admission."""
         self.may_start = True
         self.bytes = 0
         self.returning: set[Run] = set()
-        """The jobs whose release is not committed yet. A claim would take later jobs first."""
+        """The jobs whose release is uncommitted. A claim would now let later jobs overtake them."""
 
     def __len__(self) -> int:
         return len(self._line) + len(self.in_slots)
 
     @property
     def is_admitting(self) -> bool:
-        """Whether a job's admission is in progress."""
         return bool(self._checking)
 
     def runs(self) -> list[Run]:
@@ -82,8 +81,8 @@ class PrefetchedJobs:
             self._unchecked.update(dict.fromkeys(checked))
             self._has_checks.set()
         self.had_checks, placed = bool(checked), set(with_slots)
-        # A job that has waited for its lock or group sorts before the others. At the end of the
-        # line, it would hold up the jobs that wait for it.
+        # A job that has waited for its lock or group may precede, in claim order, the jobs that are
+        # already in line. Put it first, or it would delay the jobs that are waiting for it.
         for run in reversed(runs) if line and checked else ():
             if run not in placed and _goes_before(run, line[0][1]):
                 line.appendleft((line[0][0], run))
@@ -151,7 +150,7 @@ class PrefetchedJobs:
         return [*self.in_slots, *(run for _, run in self._line)]
 
     def _move_up(self, run: Run) -> None:
-        """Put a job first in line, unless it is behind one of its own queue or a better rank."""
+        """Move a job to the front, unless it would pass a job of its own or a preferred queue."""
         line, group = self._line, run.route.group
         for index, (_, other) in enumerate(line):
             if other is run:
@@ -176,7 +175,8 @@ class PrefetchedJobs:
         if runs:
             self._remove(set(runs))
             self.returning.update(runs)
-            # A job that is being checked may still take a lock or be rejected. `admit` returns it.
+            # Leave the jobs that are being checked for `admit` to release, because their check may
+            # still take a lock or reject them.
             idle = [run for run in runs if run not in self._checking]
             self.admission.started(idle)
             for run in idle:

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 MAX_FAILURES: Final = 1000
 """The most tracebacks to buffer between writes. This limits memory and I/O if every job fails."""
 PROGRESS_S: Final = 5
-"""The precision of a job's reported time of progress. Each change of that time costs a write."""
+"""Seconds to which a job's time of last progress is rounded, because each change costs a write."""
 
 
 @define(eq=False)
@@ -49,9 +49,9 @@ class Activity:
     """Returns the owner and size of a concurrency limit that holds up a route, or the worker."""
     stopping: bool = False
     is_retiring: Callable[[], bool] = bool
-    """Returns whether its process starts no more jobs, and ends once the running ones have."""
+    """Returns whether the process has used up its job budget, and exits after its running jobs."""
     unsaved: Callable[[], list[tuple[str, int, str]]] = list
-    """Returns the queue, number and error of the outcomes that it keeps failing to save."""
+    """Returns `(queue, count, error)` for the outcomes that the worker keeps failing to save."""
     routing: dict[str, Any] = Factory(dict)
     """What a worker of tasks adds to `describe`."""
     totals: dict[str, Totals] = Factory(lambda: defaultdict(Totals))
@@ -62,7 +62,7 @@ class Activity:
     versions: Collection[str] = ()
     """The versions of the code of the worker's tasks."""
     shared_tasks: Collection[str] | None = None
-    """The tasks of another framework's worker. Their counts are under their `shared_name`."""
+    """The task names of an `ExternalWorker`. Each task's counts are keyed by its `shared_name`."""
     failures: dict[str, RecordWrite] | None = None
     """The tracebacks for the reporter to write, or `None` if the engine cannot store them."""
 
@@ -134,14 +134,16 @@ class Activity:
                     totals.wait_max = wait
 
     def succeeded(self, run: Run) -> None:
-        """Count the run time of a successful attempt. The success counts once it is `saved`."""
+        """Count a successful attempt's run time. `saved` counts the success after its commit."""
         run.tally = "succeeded"
         self.run_times[run.route.queue].count(self.monotonic() - run.began_at)
 
     def saved(self, runs: list[Run], late: int) -> None:
         """Count the successes of a committed batch, in which `late` claims were not valid."""
         if late:
-            # The engine does not say which. A claim that had time left has ended with a cancel.
+            # The engine does not say which claims were invalid, so assume those that expire first.
+            # If such a claim still had time left, its job was cancelled and does not count as
+            # failed.
             for run in sorted(runs, key=lambda run: run.until)[:late]:
                 if run.begun and run.until <= self.monotonic():
                     self.expired(run)
@@ -150,7 +152,7 @@ class Activity:
                 self.totals[run.route.queue].succeeded += 1
 
     def expired(self, run: Run) -> None:
-        """Count an attempt whose claim has expired as failed, unless it already is."""
+        """Count an attempt whose claim has expired as a failure, unless it is counted already."""
         if run.tally == "failed":
             return
         run.tally, job = "failed", run.job
@@ -184,7 +186,7 @@ class Activity:
             setback = failure_of(error, decision.message, key)
             if not is_counted:
                 self.setbacks.failed(job.queue, job, setback, self.monotonic(), is_final=is_dead)
-            # A handler that calls `JobHandle.fail` itself does so on purpose.
+            # Do not report a death if the handler called `JobHandle.fail`, which is deliberate.
             if decision.outcome is Outcome.DEAD and not has_expired:
                 self.setbacks.died(job.queue, setback, self.monotonic())
         elif decision.requested and _is_snooze(error):
@@ -192,14 +194,14 @@ class Activity:
             self.setbacks.snoozed(job, Setback(kind, delay=decision.delay), self.monotonic())
 
     def keep(self, write: RecordWrite) -> str:
-        """Have the reporter write the record of a failure if there is room, and return its key."""
+        """Buffer a failure record for the reporter. Return its key, or "" if it was dropped."""
         if self.failures is None or len(self.failures) >= MAX_FAILURES:
             return ""
         self.failures[write.key] = write
         return write.key
 
     def _keep_error(self, run: Run, decision: Decision, outcome: Outcome) -> str:
-        """Return the key under which a failed attempt's error is stored, if it is."""
+        """Return the key of the record that has a failed attempt's error, or "" if none has."""
         job = run.job
         if decision.failure and not run.ref:
             return self.keep(failure_record(job, decision.failure))

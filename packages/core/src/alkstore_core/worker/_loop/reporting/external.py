@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     Status = Callable[[], tuple[Collection[str], int, bool]]
 
 WRITE_S: Final = 0.2
-"""Seconds for which changes are collected. A job that is shorter may never be listed as running."""
+"""Seconds between writes. A job that ends sooner may never be listed as running."""
 RENEW_S: Final = 8
 CLOSE_S: Final = 5
 BATCH: Final = 64
@@ -109,7 +109,8 @@ class ExternalWorker:
                 "schema, or turn keep_finished off"
             )
         self._activity = _Activity(self.worker_id, status, tasks)
-        # Other threads change these three. `_running` is by `id(job)`, as a job may run twice.
+        # Other threads change `_running`, `_starts` and `_ends`. `_running` is keyed by `id(job)`,
+        # because two attempts of one job may run at once.
         self._running: dict[int, tuple[Job, float, str | None]] = {}
         self._starts: deque[tuple[Job, float]] = deque(maxlen=MAX_UNSAVED)
         self._ends: deque[_Ended] = deque(maxlen=MAX_UNSAVED)
@@ -121,8 +122,8 @@ class ExternalWorker:
     def started(self, job: Job, *, ref: str | None = None) -> None:
         """List a job as running until `ended` is called with the same object.
 
-        Give its `ref` if it will not be delivered again. If this worker dies, another then keeps
-        the job as failed.
+        Pass `ref` if the job will not be delivered again. If this worker dies, another worker then
+        stores the job as a failed one under that ref.
         """
         start = self._running[id(job)] = job, self._store.mark(), ref
         self._starts.append(start[:2])
@@ -141,11 +142,11 @@ class ExternalWorker:
     ) -> None:
         """Count the outcome of a job, which need not have started.
 
-        The job is kept under `ref`, which has 32 hexadecimal digits. Leave that out if the job
-        will run again or becomes a dead job. With `task`, the outcome counts for that task as well
-        as for the queue. `run_time` is in seconds, and is by default the time since `started`.
-        A failure without an `error` is a retry that the task has asked for. Set `is_fault`
-        if the job has failed for good, with an error that its task does not expect.
+        The job is kept under `ref`, which has 32 hexadecimal digits. Omit `ref` if the job will run
+        again or becomes a dead job. With `task`, the outcome counts for that task as well as for
+        the queue. `run_time` is in seconds, and is by default the time since `started`. A failure
+        without an `error` is a retry that the task has asked for. Set `is_fault` if the job has
+        failed for good, with an error that its task does not expect.
         """
         began = self._running.get(id(job), (job, None))[1]
         text = None if error is None else storable_error(error)
@@ -176,7 +177,7 @@ class ExternalWorker:
                     await asyncio.wait_for(self._write(), CLOSE_S)
 
     async def _keep_lost(self) -> None:
-        """Keep the jobs that ended with their worker, and let `_write` end their records."""
+        """Store the running jobs of dead workers as failed. `_write` then stops listing them."""
         if not self.retention or self._store.mark() - self._checked_at < RENEW_S:
             return
         for job in await take_lost(self._records, RENEW_S):
@@ -265,7 +266,7 @@ class ExternalWorker:
 
 
 class _Activity(Activity):
-    """What the `Reporter` reads of a worker that has no routes, and applies pauses itself."""
+    """The `Activity` of an `ExternalWorker`, which has no routes and handles pauses itself."""
 
     def __init__(self, worker_id: str, status: Status, tasks: Collection[str]) -> None:
         super().__init__(worker_id, (), (), (), lambda _: None, lambda _: None)

@@ -1,4 +1,4 @@
-"""Remember why a worker's attempts fail and which jobs keep snoozing, for the `Reporter`."""
+"""Track a worker's recent failures and snoozes, its *setbacks*, for the `Reporter`."""
 
 from __future__ import annotations
 
@@ -53,11 +53,11 @@ class _Failing:
     is_final: bool = True
     successes_between: int = 0
     successes: int = 0
-    """The successes after the last failure, less those in `Totals` that are not collected yet."""
+    """The successes since the last failure, once those still in the worker's `Totals` are added."""
     latest: deque[tuple[float, Setback]] = Factory(lambda: deque(maxlen=SAMPLE))
     jobs: deque[int] = Factory(lambda: deque(maxlen=SAMPLE))
     deaths: deque[tuple[float, float, int]] = Factory(lambda: deque(maxlen=KEEP_S // MINUTE))
-    """See `Deaths.times`."""
+    """For each period of up to a minute, the times of its first and last death, and the count."""
     death_record: str = ""
 
 
@@ -81,7 +81,6 @@ class RecentCounts:
         self._series: dict[str, deque[tuple[int, Totals]]] = {}
 
     def add(self, name: str, minute: int, totals: Totals) -> None:
-        """Add counts to the current minute."""
         series = self._series.setdefault(name, deque(maxlen=OWN_MINUTES))
         if not series or series[-1][0] != minute:
             series.append((minute, Totals()))
@@ -142,7 +141,7 @@ class Setbacks:
         failing.at, failing.is_final, failing.successes = failed_at, is_final, -uncollected
         if not failing.jobs or failing.jobs[-1] != job.id:  # A `map` can have many failed steps.
             failing.jobs.append(job.id)
-        # In a storm of failures, not all errors are stored. Keep those that are.
+        # When many jobs fail, only some errors are stored. Sample those, to have an example.
         if setback.record or not failing.latest:
             failing.latest.append((failed_at, setback._replace(text=error_pattern(setback.text))))
         self._has_changed = True
@@ -182,13 +181,15 @@ class Setbacks:
         for name in self._failing.keys() & self._totals.keys():
             failing, succeeded = self._failing[name], self._totals[name].succeeded
             self._has_changed |= succeeded > 0 and failing.successes < RECOVERED
-            # Readers take the successes that the record lacks for those of other workers.
+            # Keep the record current after a recent failure. Readers attribute any successes that
+            # it lacks to other workers.
             self._has_changed |= monotonic_now - failing.at < LATEST_S
             failing.successes += succeeded
         self._failing = {
             k: each for k, each in self._failing.items() if monotonic_now - each.at <= KEEP_S
         }
-        # Other workers take a job's turns too, so keep it beyond its time while there is room.
+        # A snoozing job may run on other workers in between, so remember it long after it was due,
+        # unless the table is full.
         keep_s = KEEP_S if len(self._snoozing) < MOST else LATE_S
         self._snoozing = {
             k: each for k, each in self._snoozing.items() if monotonic_now - each.due < keep_s
@@ -233,7 +234,8 @@ def _report(name: str, failing: _Failing, offset: float) -> Failures:
     latest = [each for at, each in failing.latest if at >= since]
     failed = [each for each in latest if each.kind == "failed"]
     ((pattern, count),) = Counter(each.text for each in reversed(failed or latest)).most_common(1)
-    # The history has no successes of steps. Those of a large `map` may fail often, yet get through.
+    # The history does not count successful steps. The steps of a large `map` may fail often and
+    # still succeed on a retry, so report a recovery if at least half as many have succeeded.
     gets_through = 2 * (len(latest) - len(failed)) >= len(failed)
     is_caught = 2 * sum(each.used for each in failed) >= len(failed)
     is_requested = 2 * sum(each.is_requested for each in failed) > len(failed)

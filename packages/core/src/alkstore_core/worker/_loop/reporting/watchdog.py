@@ -1,4 +1,4 @@
-"""Name the job that blocks a worker's event loop. Only another thread can notice that."""
+"""Log which job is blocking a worker's event loop, from a separate thread."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ if TYPE_CHECKING:
 
 CHECK_S: Final = 1.0
 BLOCKED_CHECKS: Final = 5
-"""Checks are counted instead of seconds, so that a suspended process does not seem blocked."""
+"""The loop counts as blocked after it has missed this many checks.
+
+Counting checks instead of seconds keeps a suspended process from seeming blocked.
+"""
 
 _log = logging.getLogger(LOOP_LOGGER)
 _watchdogs: dict[asyncio.AbstractEventLoop, _Watchdog] = {}
@@ -44,7 +47,7 @@ def watching(runs: set[Run]) -> Generator[None]:
 class _Watchdog:
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self.workers: dict[int, tuple[set[Run], contextvars.Context]] = {}
-        """Each worker's jobs, and the context that has its shard."""
+        """Each worker's jobs, and its context variables, which name its shard in log lines."""
         self._loop, self._watched = loop, threading.get_ident()
         self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._run, name="alkstore-watchdog", daemon=True)

@@ -100,16 +100,16 @@ class Offsets:
             await self.read_epoch()
 
     async def read_epoch(self) -> bool:
-        """Let the store report a new epoch. Return false if the database has not answered."""
+        """Read the epoch, so that the store reports a failover. Return false if that fails."""
         with contextlib.suppress(AlkstoreError):
             await read_epoch(Records(self._store))
             return True
         return False
 
     async def save(self) -> bool:
-        """Save the offset now, and return whether none is left to save. A failure is retried."""
+        """Save the offset, and return whether it is up to date. A failed save is retried later."""
         self._unsaved = 0
-        # A pause relies on this lock: no earlier save may still be on its way afterwards.
+        # The lock makes this call wait for earlier saves, so that none commits during a pause.
         async with self._saving:
             if (pending := self._pending) is None:
                 return True
@@ -145,7 +145,7 @@ class Offsets:
 
     async def wait_until_unlocked(self) -> bool:
         """Wait briefly until no transaction is changing the offset. Return whether none is."""
-        # A cancelled call keeps its connection until it gets the lock, so start one at a time.
+        # A cancelled query keeps its connection until it gets the row lock, so run one at a time.
         if self._locking is None or self._locking.done():
             self._locking = start_task(self._pass_lock())
         task = self._locking

@@ -27,11 +27,11 @@ _log = logging.getLogger("alkstore_core.worker._streams.consumer")
 
 RETRY_S: Final = 2
 WAIT_S: Final = 1
-"""The longest that an event waits for a report."""
+"""The most seconds for which an event is delayed while a report is written."""
 
 
 class Reporter:
-    """Writes a consumer's `Report` in the background. No event waits for a write's retry."""
+    """Writes a consumer's `Report` in the background. Events do not wait for a failed write."""
 
     def __init__(
         self,
@@ -66,7 +66,7 @@ class Reporter:
         """The store's Unix time minus its `mark()`."""
 
     def start_from(self, last: Report | None, now: int) -> None:
-        """Continue the stored report."""
+        """Take over the failure and the progress from the last stored report."""
         self._failure = last.failure if last else None
         self._advanced_at = last.advanced_at if last else None
         self._advanced_monotonic, self._skew = None, now - self._store.mark()
@@ -84,7 +84,7 @@ class Reporter:
         self._write_in(0)
 
     def passed(self, offset: int) -> None:
-        """Forget the failure of an event up to `offset`."""
+        """Forget the failure if its event is at or before `offset`."""
         if self._failure is not None and self._failure.offset <= offset:
             self._failure = None
             self._write_in(0)
@@ -121,7 +121,8 @@ class Reporter:
     def must_write_before_handler(self) -> bool:
         """Whether to await `wait_for_write` before calling the handler.
 
-        A SQLite transaction of the handler's own cannot write if a report commits after its read.
+        On SQLite, if a report commits after the handler's own transaction has read, that
+        transaction can no longer write.
         """
         return (
             self._shares_file

@@ -35,9 +35,9 @@ SHORT_DELAY_S: Final = 2
 """The delay for work that has no claim or lease, and only needs a worker to cancel it."""
 FIRST_POLL_S: Final = 0.02
 LAST_POLL_S: Final = 1.0
-"""The real seconds between polls grow from the first to the last of these."""
+"""The pause between polls grows from `FIRST_POLL_S` to this many real seconds."""
 LONG_S: Final = 60
-"""After a wait of this many seconds, a worker logs a warning, and a burst may end."""
+"""After this many seconds, a worker warns of a delayed clean-up, and a burst stops waiting."""
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -46,7 +46,7 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 class _Waiting:
     undone: list[str]
     since: float
-    """The event loop's time when this worker first delayed it."""
+    """The event loop's time when this worker first delayed the clean-up."""
     is_logged: bool = False
 
 

@@ -37,7 +37,7 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 async def mark_start(context: TaskAttempt, host: Host) -> bool:
-    """Commit that a job starts, and return whether to call its function.
+    """Commit the marker of a job's start, and return whether to call its function.
 
     If the function is not called after all, the attempt's outcome deletes the marker.
 
@@ -55,7 +55,8 @@ async def mark_start(context: TaskAttempt, host: Host) -> bool:
         text = f"cannot store that it starts, so it waits and tries again: {storable_error(error)}"
         host.warn_once("job.start_refused", text, run)
         raise Snooze(1) from error
-    # A cancel, timeout or lost claim during that write may have found nothing to interrupt.
+    # A cancellation, timeout or lost claim during that write had no running function to interrupt,
+    # so check for one now.
     if context.accept_cancel() or run.cause is not None:
         return False
     if not is_first:
@@ -87,7 +88,7 @@ def warn_if_cancelled(context: TaskAttempt, decision: Decision) -> None:
 
 
 def warn_of_repeat(run: Run, task: Definition, host: Host) -> None:
-    """Name the option if a shutdown returns a job that has started and has `max_attempts=1`."""
+    """Suggest `at_most_once` if a shutdown requeues a started job that has `max_attempts=1`."""
     if run.job.max_attempts == 1 and (context := attempt_of(run)) and context.has_started:
         remedy = (
             "move it into a task with at_most_once=True, and run that with job.call"

@@ -1,4 +1,4 @@
-"""Begin the `Basis` of an attempt with what the worker has committed in order to start it."""
+"""Create an attempt's `Basis`, from the lock and unique key changes made at its admission."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.state import Run
 
 _creating: Final = threading.Lock()
-"""Two threads of a job may make its first calls of `once` at the same time."""
+"""Guards `Run.basis`, because two threads of a job may first call `once` at the same time."""
 
 
 def begin_basis(run: Run, epoch: str, task: str, store: Store) -> None:
@@ -40,5 +40,8 @@ def begin_basis(run: Run, epoch: str, task: str, store: Store) -> None:
 
 
 async def _has_freed(key: str, ref: str, session: Session) -> bool:
-    """Return false if a job has got back its unique key, so that enqueues expect it to start."""
+    """Return whether the database still shows that a job freed its unique key at its start.
+
+    If that commit was lost, new enqueues are taken for duplicates of a job that has yet to start.
+    """
     return await read_versions(session, (key,)) != {key: ref}

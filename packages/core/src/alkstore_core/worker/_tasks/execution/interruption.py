@@ -73,7 +73,7 @@ class Interrupter:
         return True
 
     def disarm(self) -> bool:
-        """Give up the right to raise the exception, and return whether it was still unused."""
+        """Prevent any later interruption. Return whether the thread could still be interrupted."""
         with self._lock:
             thread, self._thread = self._thread, None
             if thread is not None:
@@ -88,7 +88,8 @@ class Interrupter:
         """Raise the exception unless the thread is logging. Return false to be called again."""
         import ctypes  # noqa: PLC0415 - few applications need it.
 
-        # Do this first, so that a thread that is not logging below cannot begin to.
+        # Install the record factory first, so that the thread cannot begin to log between the check
+        # below and the exception.
         if not isinstance(factory := logging.getLogRecordFactory(), _RecordFactory):
             logging.setLogRecordFactory(factory := _RecordFactory(factory))
         with self._lock:
@@ -115,7 +116,6 @@ class _RecordFactory:
 
 
 def _is_logging(thread: int) -> bool:
-    """Return whether a thread is inside a function of the `logging` module."""
     return any(frame.f_globals is vars(logging) for frame in running_frames(thread))
 
 

@@ -15,12 +15,12 @@ LINE_CHARS: Final = 2000
 NAME_CHARS: Final = 300
 
 _ERRORS: Final = Exception, SystemExit
-"""What a log call's arguments can raise. Other exceptions interrupt the job, and must reach it."""
+"""The errors to suppress while formatting. Others, like `JobInterrupted`, must reach the job."""
 
 
 @functools.cache
 def capture_records() -> None:
-    """See each record after its filters and handlers, which may redact it.
+    """Patch `logging` to capture each record after its filters and handlers, which may redact it.
 
     A root handler would miss loggers that do not propagate, make `basicConfig` do nothing, and be
     removed by `dictConfig`. A record factory would come before all filters.
@@ -47,7 +47,8 @@ def _capture(record: logging.LogRecord) -> None:
             return
         message = _text(_message(record), LINE_CHARS)
         line = f"[{int(record.created * 1000)},{source},{message}]".encode()
-        # An `App.task` may do real work between its steps, so a warning there can be new.
+        # Keep the warnings of a replayed `@app.task`. Its code between steps may do real work, so
+        # the warning may be new.
         is_warning = record.levelno >= logging.WARNING
         if is_replayed and (attempt.run.route.executor.task.is_workflow or not is_warning):
             log.replayed.append(line)

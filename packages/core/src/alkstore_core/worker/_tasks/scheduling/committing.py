@@ -35,7 +35,7 @@ class Firing(NamedTuple):
     sample: NewJob | None = None
     """The first job, built without calling hooks."""
     jobs: Callable[[], list[NewJob]] = list
-    """Builds the jobs. Only the worker that enqueues them may call their hooks."""
+    """Builds the jobs and calls their hooks, so call it only once the schedule is locked."""
 
 
 async def commit(session: Session, firings: Sequence[Firing], now: int) -> list[Firing]:

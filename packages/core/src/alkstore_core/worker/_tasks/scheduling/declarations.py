@@ -1,7 +1,7 @@
 """Bring the stored schedules of periodic tasks in line with a worker's code.
 
 During a deploy, old and new workers may declare different schedules for one task. The record's
-`since` field therefore has a start time for each of the two latest.
+`since` field therefore has a start time for each of the two latest schedules.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ def declared(schedule: Schedule, task: Definition, now: int, app: str | None) ->
 
 
 def next_read(schedule: Schedule, now: int) -> int | None:
-    """Return when a worker must read a periodic task's record again, unless a notice says so."""
+    """Return when to read a periodic task's record again, or `None` to wait for a notice."""
     state = schedule.state
     times: list[int] = [state["next"]] if schedule.exists and not schedule.paused else []
     # Workers of releases 0.2 and 0.3 store no notice when they undo a change during a deploy.
