@@ -171,10 +171,10 @@ class JobHandle:
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("heartbeat", urgent=True)
         session = self._runtime.session()
-        mark = self._runtime.mark()
+        sent_at = self._runtime.monotonic()
         kept = bool(await session.extend(self._job.queue, (self._claim,), seconds))
         if kept and self._extended is not None:
-            self._extended(self, mark, seconds)
+            self._extended(self, sent_at, seconds)
         return kept
 
     async def release(self, delay: int | timedelta = 0) -> bool:

@@ -8,7 +8,7 @@ from alkstore_core._job_records.schedule_runs import queue_schedule
 from alkstore_core._policy.options import PLAIN, OptionResolver
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._store import requests, scheduler
-from alkstore_core._store.copy_marker import MARK
+from alkstore_core._store.copy_marker import MARKER_NAME
 from alkstore_core.completion import Attaching
 from alkstore_core.integers import check_duration
 from alkstore_core.locks import Lock
@@ -246,9 +246,9 @@ class Store:
         """Return monotonic seconds, or the injected clock's time, for use with `sleep_until`.
 
         Only differences are meaningful. A claim lasts for at least its visibility timeout after a
-        mark taken before claiming.
+        reading taken before claiming.
         """
-        return self._runtime.mark()
+        return self._runtime.monotonic()
 
     async def sleep_until(self, mark: float) -> None:
         """Wait until `mark()` reaches `mark`. Safe to cancel."""
@@ -283,7 +283,7 @@ class Store:
         """Check the database and return any problems found."""
         self._runtime.session()
         findings = list(await self._runtime.engine.diagnose())
-        if any(schedule.name == MARK for schedule in await self.schedules()):
+        if any(schedule.name == MARKER_NAME for schedule in await self.schedules()):
             findings.append(
                 Finding(
                     code="copy.unfinished",

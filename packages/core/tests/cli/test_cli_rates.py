@@ -21,7 +21,7 @@ STREAM = StreamOverview(
 def looked(mark, *, queues=(QUEUE,), streams=(STREAM,)):
     """Return a snapshot taken at the time `mark`."""
     seen = Overview(at=1_000, queues=queues, streams=streams, locks=(), schedules=())
-    return Snapshot(seen=seen, mark=mark, took=0.0)
+    return Snapshot(seen=seen, began_at=mark, took=0.0)
 
 
 def rates(**after):

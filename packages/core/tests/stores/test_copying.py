@@ -25,7 +25,7 @@ from alkstore_core import (
     Store,
     copy_store,
 )
-from alkstore_core._store.copy_marker import MARK
+from alkstore_core._store.copy_marker import MARKER_NAME
 
 
 @pytest.fixture
@@ -328,7 +328,7 @@ async def test_an_unfinished_copy_cannot_be_a_source(filled, target, other, engi
     with pytest.raises(DatabaseError, match="no"):
         await copy_store(filled, target)
 
-    assert MARK in [schedule.name for schedule in await target.schedules()]
+    assert MARKER_NAME in [schedule.name for schedule in await target.schedules()]
     (finding,) = await target.diagnose()
     assert ("copy.unfinished", "error") == (finding.code, finding.severity)
     async with Store(DictEngine(engine.clock)) as third:
@@ -359,7 +359,7 @@ async def test_an_unreadable_progress_marker_is_refused(filled, target, other, p
     with pytest.raises(DatabaseError, match="no"):
         await copy_store(filled, target)
     schedules = other.data.schedules
-    object.__setattr__(schedules[MARK], "payload", payload)
+    object.__setattr__(schedules[MARKER_NAME], "payload", payload)
 
     await refused(filled, target, "incompatible release")
 
@@ -403,7 +403,7 @@ async def test_a_target_that_loses_a_row_is_refused(filled, target, other):
             del other.data.events[2]
 
     await refused(filled, target, "does not hold what was copied", progress=lose)
-    assert MARK in [schedule.name for schedule in await target.schedules()]
+    assert MARKER_NAME in [schedule.name for schedule in await target.schedules()]
 
 
 @pytest.mark.parametrize("kind", ["jobs", "dead_jobs", "events", "consumers", "schedules"])
@@ -415,7 +415,7 @@ async def test_a_target_that_changes_a_row_is_refused(filled, target, other, kin
     store = type(other.auto).store
 
     def forgetful(session, into, fields):
-        if into == kind and fields.get("name") != MARK:
+        if into == kind and fields.get("name") != MARKER_NAME:
             name = {"consumers": "offset", "schedules": "priority"}.get(kind, "headers")
             fields[name] = '{"x":"y"}' if name == "headers" else 77
         return store(session, into, fields)

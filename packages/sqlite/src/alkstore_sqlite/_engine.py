@@ -263,5 +263,5 @@ class SqliteEngine(SqlEngine, WritesDirectly):
         self._identity.check()
 
 
-def _ignore_wake(topic: Topic, mark: int | None) -> None:
+def _ignore_wake(topic: Topic, sequence: int | None) -> None:
     """Do nothing: the watcher reports commits of joined transactions."""

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import TopicKind
     from alkstore_core.sql.drivers.compile import Compiler
 
-Mark = tuple[Topic, int | None]
+TopicSequence = tuple[Topic, int | None]
 
 
 class TableProbe:
@@ -40,7 +40,7 @@ class TableProbe:
 
     def __call__(
         self, connection: sqlite3.Connection, topics: Callable[[], Sequence[Topic]]
-    ) -> list[Mark]:
+    ) -> list[TopicSequence]:
         """Return the watched topics that have changed, each with its latest position, if any.
 
         `topics` returns the topics being watched, which can change between calls.
@@ -51,7 +51,7 @@ class TableProbe:
             wanted.setdefault(topic.kind, []).append(topic.name)
         notified: list[tuple[int, str]] = []
         schedules = self._schedules
-        news: list[Mark] = []
+        news: list[TopicSequence] = []
         if "channel" in wanted:
             notified = self._rows(connection, CHANNELS_SINCE, after=self._last_notify)
             # Call `topics()` again, in case a channel got a subscriber during the query. Its rows

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Subscription, Topic
     from alkstore_core.sql.op import Driver, Op
     from alkstore_sqlite._connections import FileIdentity
-    from alkstore_sqlite._probe import Mark, TableProbe
+    from alkstore_sqlite._probe import TableProbe, TopicSequence
 
 
 class SqliteSignals(Hub):
@@ -50,7 +50,7 @@ class SqliteSignals(Hub):
         subscription = self.attach(topic)
         try:
             await self._watcher.watch(self.identity, topic)
-            past = await self._reads.run(Mode.READ, newest_mark, topic)
+            past = await self._reads.run(Mode.READ, newest_sequence, topic)
         except BaseException as error:
             subscription.close()
             if isinstance(error, sqlite3.Error | RuntimeError):
@@ -70,12 +70,12 @@ class SqliteSignals(Hub):
         self.close()
         await self._watcher.close()
 
-    def _on_news(self, marks: Sequence[Mark]) -> None:
-        for topic, mark in marks:
-            self.fire(topic, mark)
+    def _on_news(self, changes: Sequence[TopicSequence]) -> None:
+        for topic, sequence in changes:
+            self.fire(topic, sequence)
 
 
-def newest_mark(topic: Topic) -> Op[int | None]:
+def newest_sequence(topic: Topic) -> Op[int | None]:
     """Return a channel's last sequence number or a stream's last offset, or `None` for others."""
     if topic.kind == "channel":
         ((seq,),) = (yield LAST_NOTIFY, {}).rows

@@ -112,6 +112,6 @@ def _warn_of_second_file(rest: str) -> None:
 
 def _has_query(rest: str) -> bool:
     """Return whether a "?" starts parameters, and is not part of a name such as `a?b=c.db`."""
-    path, mark, query = rest.partition("?")
+    path, separator, query = rest.partition("?")
     is_name = query.endswith(_EXTENSIONS) and not path.endswith(_EXTENSIONS)
-    return bool(mark and re.match(r"[\w-]*(=|&|$)", query)) and not is_name
+    return bool(separator and re.match(r"[\w-]*(=|&|$)", query)) and not is_name

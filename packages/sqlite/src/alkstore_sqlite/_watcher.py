@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.spi import Topic
     from alkstore_sqlite._connections import FileIdentity
-    from alkstore_sqlite._probe import Mark, TableProbe
+    from alkstore_sqlite._probe import TableProbe, TopicSequence
 
 IDENTITY_SECONDS = 0.1
 """Seconds between checks that the path still refers to the file that was opened."""
@@ -53,7 +53,7 @@ class Watcher:
         poll_interval: float,
         busy_timeout: float,
         probe: TableProbe,
-        on_news: Callable[[Sequence[Mark]], None],
+        on_news: Callable[[Sequence[TopicSequence]], None],
         on_death: Callable[[], None],
     ) -> None:
         """Configure the watcher. Its thread starts with the first `watch`.

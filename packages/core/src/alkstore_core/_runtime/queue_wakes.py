@@ -48,8 +48,8 @@ class _Runtime(Protocol):
     outages: Outages
 
     def session(self) -> Session: ...
-    def mark(self) -> float: ...
-    async def sleep_since(self, mark: float, seconds: int) -> None: ...
+    def monotonic(self) -> float: ...
+    async def sleep_since(self, start: float, seconds: int) -> None: ...
 
 
 class QueueWakes(Hub):
@@ -70,7 +70,7 @@ class QueueWakes(Hub):
         self._standing_by: dict[Callable[[], None], Collection[str]] = {}
         self._check_owed = False
         self.on_duty_at: float = -math.inf
-        """The mark at which a worker of this store last went from standby to duty."""
+        """The monotonic time at which a worker of this store last went from standby to duty."""
 
     def stand_by(self, stand_up: Callable[[], None], queues: Collection[str]) -> None:
         """Put a worker on standby for `queues`: another worker checks them for due jobs.
@@ -85,7 +85,7 @@ class QueueWakes(Hub):
 
     def check_once(self) -> None:
         """Request one more check for due jobs, even if another worker now does the polling."""
-        self._check_owed, self.on_duty_at = True, self._runtime.mark()
+        self._check_owed, self.on_duty_at = True, self._runtime.monotonic()
 
     def is_on_standby(self) -> bool:
         """Return whether all receivers belong to workers on standby.
@@ -188,7 +188,7 @@ class QueueWakes(Hub):
                 # that our query does not delay the first claim of the worker that has become
                 # active.
                 await asyncio.sleep(ASK_AT_MOST)
-            asked, mark = loop.time(), self._runtime.mark()
+            asked, start = loop.time(), self._runtime.monotonic()
             allowed = min(max(allowed, asked - ASK_BURST * ASK_SUSTAINED), asked) + ASK_SUSTAINED
             self._nudged = self._check_owed = False
             pause: int | None = None
@@ -200,7 +200,7 @@ class QueueWakes(Hub):
             except AlkstoreError as error:
                 outage(error)
             allowed += min(ASK_COST * (loop.time() - asked), ASK_BURST * ASK_SUSTAINED)
-            await self._pause(mark, pause)
+            await self._pause(start, pause)
             # After a notification, the receivers are claiming jobs. Delay the next check for due
             # jobs, so that it does not compete with them.
             awaited = ASK_AT_MOST if self._nudged else asked + ASK_AT_MOST - loop.time()
@@ -223,7 +223,7 @@ class QueueWakes(Hub):
                 self.announce(Topic("queue", name), Fired.SIGNALLED)
         return min((seconds for seconds in due.values() if seconds > 0), default=None)
 
-    async def _pause(self, mark: float, seconds: int | None) -> None:
+    async def _pause(self, start: float, seconds: int | None) -> None:
         """Wait until the next job is due or a notification arrives, at most `ASK_AGAIN` seconds."""
         if self._nudged:
             return
@@ -232,7 +232,7 @@ class QueueWakes(Hub):
         alarm = loop.call_later(ASK_AGAIN, _set, nudge)
         sleeper = None
         if seconds is not None:
-            sleeper = start_task(self._runtime.sleep_since(mark, seconds))
+            sleeper = start_task(self._runtime.sleep_since(start, seconds))
             sleeper.add_done_callback(lambda _: _set(nudge))
         try:
             await nudge

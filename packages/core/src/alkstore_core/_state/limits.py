@@ -226,13 +226,15 @@ class Limiter:
         ahead = await records.runtime.engine.precise_now() - records.store.mark()
         found = {}
         for rate in rates:
-            limiter, mark = cls(records, rate), records.store.mark()
-            known = stored_usage(stored.get(rate.key)), mark + ahead
+            limiter, monotonic_now = cls(records, rate), records.store.mark()
+            known = stored_usage(stored.get(rate.key)), monotonic_now + ahead
             until, soon = await limiter._refresh(known)
             if until is not None and soon is not None:
-                until = min(until, mark + soon)
+                until = min(until, monotonic_now + soon)
             elif until is None and limiter._state.starts:
-                until = min(min(limiter._state.starts).time - ahead, mark) + limiter._window()
+                until = (
+                    min(min(limiter._state.starts).time - ahead, monotonic_now) + limiter._window()
+                )
             found[rate] = limiter._free(), until
         return found
 
@@ -331,7 +333,7 @@ class Limiter:
         # running those jobs.
         free = self._free_shares(running.difference(refs))
         count = within(free, self._limits.global_concurrency or 0)
-        reserved, mark = None, self._records.store.mark()
+        reserved, monotonic_now = None, self._records.store.mark()
         if self._limits.rate is not None and not self._has_spare(count):
             now, starts = await self._confirmed(starts)
             free = self._free_starts(starts)
@@ -351,7 +353,7 @@ class Limiter:
             return None
         if reserved is not None:
             self._used[reserved.unconfirmed] = 0
-            self._spare, self._spare_until = reserved.jobs, mark + SPARE_S
+            self._spare, self._spare_until = reserved.jobs, monotonic_now + SPARE_S
         return count
 
     async def _refresh(
@@ -371,7 +373,7 @@ class Limiter:
                 if rate is None:
                     self._state = Usage(version, starts, running)
                     return None, RECHECK_S
-                mark = self._records.store.mark()
+                monotonic_now = self._records.store.mark()
                 stored = starts
                 now, starts = await self._confirmed(stored, now)
                 if not self._final_counts() and not any(entry.is_after(now) for entry in stored):
@@ -382,7 +384,9 @@ class Limiter:
         if self._free_starts(starts) > 0:
             return None, RECHECK_S
         wait = min(min(starts).time - now, 0) + self._window()
-        return mark + wait, RECHECK_S if any(entry.time > now for entry in starts) else None
+        return monotonic_now + wait, RECHECK_S if any(
+            entry.time > now for entry in starts
+        ) else None
 
     async def _read(self) -> Usage:
         return await current_usage(self._records, await self._records.get(self._limits.key))

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.spi import Session
 
-MARK: Final = RESERVED_PREFIX + "copy"
+MARKER_NAME: Final = RESERVED_PREFIX + "copy"
 """The name of the row that marks an unfinished copy. The row is a schedule that never fires.
 
 Every engine supports schedules, and a schedule's payload can hold any JSON. Engines also update
@@ -56,11 +56,11 @@ class CopyMarker:
             "counts": self.counts,
         }
         return Record(
-            (MARK,),
+            (MARKER_NAME,),
             {
-                "name": MARK,
+                "name": MARKER_NAME,
                 "spec": "@every 1d",
-                "queue": MARK,
+                "queue": MARKER_NAME,
                 "payload": json.dumps(fields, separators=(",", ":")).encode(),
                 "priority": 0,
                 "max_attempts": None,
@@ -79,13 +79,13 @@ async def read_marker(session: Session) -> CopyMarker | None:
 
     """
     for schedule in await session.list_schedules():
-        if schedule.name == MARK:
+        if schedule.name == MARKER_NAME:
             try:
                 return structure(schedule.payload, CopyMarker)
             except CodecError as error:
                 raise CopyRefused(
-                    f"the mark {MARK!r} of an unfinished copy is from an incompatible release; "
-                    "start with an empty target"
+                    f"the mark {MARKER_NAME!r} of an unfinished copy is from an incompatible "
+                    "release; start with an empty target"
                 ) from error
     return None
 
@@ -93,9 +93,9 @@ async def read_marker(session: Session) -> CopyMarker | None:
 class TargetWriter:
     """Writes to a copy's target, and updates the copy's progress marker in the same transaction."""
 
-    def __init__(self, runtime: Runtime, mark: CopyMarker) -> None:
+    def __init__(self, runtime: Runtime, marker: CopyMarker) -> None:
         self._runtime = runtime
-        self.mark: CopyMarker = mark
+        self.marker: CopyMarker = marker
 
     async def begin(self, check: Callable[[Session], Awaitable[None]]) -> None:
         """Create the progress marker, after `check` has confirmed that the target is empty."""
@@ -104,7 +104,7 @@ class TargetWriter:
             if await read_marker(session) is not None:
                 raise CopyRefused(_ANOTHER)
             await check(session)
-            await session.load("schedules", [self.mark.record()])
+            await session.load("schedules", [self.marker.record()])
 
         await self._change(put)
 
@@ -121,10 +121,10 @@ class TargetWriter:
 
         """
         following = evolve(
-            self.mark,
-            step=self.mark.step + 1,
-            last={**self.mark.last, **last},
-            counts={**self.mark.counts, **count},
+            self.marker,
+            step=self.marker.step + 1,
+            last={**self.marker.last, **last},
+            counts={**self.marker.counts, **count},
         )
 
         async def step(session: Session) -> None:
@@ -133,19 +133,19 @@ class TargetWriter:
             await session.load("schedules", [following.record()])
 
         await self._change(step)
-        self.mark = following
+        self.marker = following
 
     async def end(self) -> None:
         """Delete the progress marker, which declares the copy complete."""
 
         async def remove(session: Session) -> None:
-            await self._hold(session, I64_MAX - self.mark.step - 1)
-            await session.delete_schedule(MARK)
+            await self._hold(session, I64_MAX - self.marker.step - 1)
+            await session.delete_schedule(MARKER_NAME)
 
         await self._change(remove)
 
     async def _hold(self, session: Session, next_fire_at: int) -> None:
-        if not await session.advance(MARK, self.mark.next_fire_at, next_fire_at):
+        if not await session.advance(MARKER_NAME, self.marker.next_fire_at, next_fire_at):
             raise CopyRefused(_ANOTHER)
 
     async def _change(self, work: Callable[[Session], Awaitable[None]]) -> None:

@@ -25,10 +25,10 @@ if TYPE_CHECKING:
 
 @frozen(kw_only=True)
 class Snapshot:
-    """A store's overview (`seen`), read from monotonic time `mark` for `took` seconds."""
+    """A store's overview (`seen`), read from monotonic time `began_at` for `took` seconds."""
 
     seen: Overview
-    mark: float
+    began_at: float
     took: float
     problems: tuple[FleetFinding, ...] = ()
     """The findings that are not minor, worst first."""
@@ -67,12 +67,12 @@ async def take_snapshot(
         delayed = [part.name for part in parts_of(seen) if part.stats.delayed]
         held = await list_held(OptionalRecords(store), delayed)
         holds = {name: len(jobs) for name, jobs in held.items()}
-        return Snapshot(seen=seen, mark=began, took=time.monotonic() - began, holds=holds)
+        return Snapshot(seen=seen, began_at=began, took=time.monotonic() - began, holds=holds)
     problems = tuple(await needs_attention(store, seen))
     declared = (await TaskNames.read(store)).defaults
     return Snapshot(
         seen=seen,
-        mark=began,
+        began_at=began,
         took=time.monotonic() - began,
         problems=problems,
         holds={each.subject.name: each.count for each in problems if each.code == "queue.held"},
@@ -90,7 +90,7 @@ class Rates:
 
     def __init__(self, before: Snapshot, after: Snapshot) -> None:
         # Avoid dividing by zero if both snapshots have the same time.
-        self.seconds: float = max(after.mark - before.mark, 1e-6)
+        self.seconds: float = max(after.began_at - before.began_at, 1e-6)
         self._queues = {(q.kind, q.name): q.stats for q in before.seen.queues}
         self._named = {(q.kind, q.name): q.stats for q in before.seen.named_queues}
         self._streams = {stream.name: stream for stream in before.seen.streams}

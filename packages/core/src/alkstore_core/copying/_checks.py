@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._runtime.transaction import begin
-from alkstore_core._store.copy_marker import MARK, read_marker
+from alkstore_core._store.copy_marker import MARKER_NAME, read_marker
 from alkstore_core.copying._finished_jobs import has_finished
 from alkstore_core.copying._keyed_records import has_records
 from alkstore_core.errors import CopyRefused, DatabaseError
@@ -51,7 +51,7 @@ async def check_distinct(source: Runtime, target: Runtime) -> None:
     check_two_files(source.engine.path, target.engine.path)
     if target.slot.taken:
         await target.wait_to_write("copy_store")
-    name = f"{MARK}:{uuid.uuid4().hex}"
+    name = f"{MARKER_NAME}:{uuid.uuid4().hex}"
     token = await target.session().acquire(name, name, PROBE_S)
     if token is None:
         raise CopyRefused("the target's engine failed to grant an unused lock")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NoReturn
 
-from alkstore_core._store.copy_marker import MARK, CopyMarker, TargetWriter, read_marker
+from alkstore_core._store.copy_marker import MARKER_NAME, CopyMarker, TargetWriter, read_marker
 from alkstore_core.copying._checks import check_distinct, check_idle, check_no_scheduler, is_empty
 from alkstore_core.copying._finished_jobs import FinishedCopier
 from alkstore_core.copying._keyed_records import RecordCopier
@@ -90,18 +90,18 @@ class _Copier:
         await self._records.check_supported()
         await self._finished.check_supported()
         census = await take_census(self._source, self._batch, self._on_progress)
-        mark = await read_marker(self._target.session())
-        if mark is None and not await is_empty(self._target.session()):
+        marker = await read_marker(self._target.session())
+        if marker is None and not await is_empty(self._target.session()):
             return _report(census, *await self._verify_finished_copy(census), resumed=True)
-        if mark is not None and mark.source != census.digest_of_all:
+        if marker is not None and marker.source != census.digest_of_all:
             raise CopyRefused(
                 "the target holds an unfinished copy of something else, or the source has "
                 "changed since that copy began: start with an empty target"
             )
         marked = TargetWriter(
-            self._target, mark or CopyMarker(source=census.digest_of_all, last={}, counts={})
+            self._target, marker or CopyMarker(source=census.digest_of_all, last={}, counts={})
         )
-        if mark is None:
+        if marker is None:
             await marked.begin(_check_empty)
         for kind in NUMBERED:
             await self._copy(kind, census, marked)
@@ -117,11 +117,11 @@ class _Copier:
             await self._refuse(difference, census)
         await self._check_source_unchanged(census)
         await marked.end()
-        return _report(census, *counts, resumed=mark is not None)
+        return _report(census, *counts, resumed=marker is not None)
 
     async def _copy(self, kind: Numbered, census: Census, marked: TargetWriter) -> None:
-        done = marked.mark.counts.get(kind, 0)
-        last = marked.mark.last.get(kind)
+        done = marked.marker.counts.get(kind, 0)
+        last = marked.marker.last.get(kind)
         rows = Rows(self._source, kind, self._batch, None if last is None else (last,))
         while page := await rows.page():
             last = number_of(page[-1].position)
@@ -160,7 +160,7 @@ class _Copier:
 
     async def _check_named(self, census: Census, consumers: Named) -> None:
         found = await read_named(self._target, "schedules", self._batch)
-        found.pop((MARK,), None)
+        found.pop((MARKER_NAME,), None)
         check_named("schedules", census.schedules, found)
         check_named(
             "consumers", consumers, await read_named(self._target, "consumers", self._batch)

@@ -39,7 +39,7 @@ class MonitoringSession(ClaimSession):
         `"COUNTER":` before a digit from 1 to 9. `counter` has only letters. The default looks only
         at each queue's first 500 pending jobs.
         """
-        found, mark = {}, re.compile(f'"{counter}":[1-9]'.encode())
+        found, pattern = {}, re.compile(f'"{counter}":[1-9]'.encode())
         for queue in queues:
             page = await self.list_jobs(queue, JobState.PENDING, _BATCH, 0)
             jobs = [j for j in page if j.standing(after) == "delayed" and j.run_at < until]
@@ -51,7 +51,7 @@ class MonitoringSession(ClaimSession):
                 reasons[job.id] == "retry"
                 if job.id in reasons
                 else bool(
-                    (job.attempts and job.last_error) or (counter and mark.search(job.payload))
+                    (job.attempts and job.last_error) or (counter and pattern.search(job.payload))
                 )
                 for job in first
             )

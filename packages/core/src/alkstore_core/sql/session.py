@@ -69,7 +69,7 @@ if TYPE_CHECKING:
     )
     from alkstore_core.sql.older_schemas import RecordsGate
     from alkstore_core.sql.op import Driver, Op
-    from alkstore_core.sql.ops.signals import Marks
+    from alkstore_core.sql.ops.signals import Sequences
     from alkstore_core.values import (
         ConsumerPosition,
         Job,
@@ -120,7 +120,7 @@ class SqlSession(SqlFinishedSession, Session, PurgesInBulk):
         self._fire = fire
         self._reads = driver if reads is None else reads
 
-    def announce(self, topics: Sequence[Topic]) -> Op[Marks]:
+    def announce(self, topics: Sequence[Topic]) -> Op[Sequences]:
         """Write notifications for other processes, in the transaction that made the change."""
         return signals.notify(topics)
 
@@ -128,9 +128,9 @@ class SqlSession(SqlFinishedSession, Session, PurgesInBulk):
     def _is_upgraded(self) -> bool:
         return self.schema_revision >= WAITS_REVISION
 
-    def _woke(self, topic: Topic, mark: int | None) -> None:
+    def _woke(self, topic: Topic, sequence: int | None) -> None:
         """Wake this process's receivers after a commit."""
-        self._fire(topic, mark)
+        self._fire(topic, sequence)
 
     async def _change(
         self,
@@ -138,26 +138,26 @@ class SqlSession(SqlFinishedSession, Session, PurgesInBulk):
         op: Callable[..., Op[T]],
         *args: Any,
         mode: Mode = Mode.WRITE,
-        mark: Callable[[T], int] | None = None,
+        sequence_of: Callable[[T], int] | None = None,
     ) -> T:
         """Run a write operation, and notify the topics in `wake` if its result is truthy.
 
-        `mark` extracts a sequence number, such as the last offset, from the result. Receivers use
-        it to ignore a notification that they have already seen.
+        `sequence_of` extracts a sequence number, such as the last offset, from the result.
+        Receivers use it to ignore a notification that they have already seen.
         """
         announced = [topic for topic in wake if topic.kind in self.announced_kinds]
-        marks: Marks = {}
+        sequences: Sequences = {}
         value: T
         if announced:
-            value, marks = await self._driver.run(
+            value, sequences = await self._driver.run(
                 mode, signals.announced, self.announce, announced, op, *args
             )
         else:
             value = await self._driver.run(mode, op, *args)
         if value:
-            known = None if mark is None else mark(value)
+            known = None if sequence_of is None else sequence_of(value)
             for topic in wake:
-                self._woke(topic, marks.get(topic, known))
+                self._woke(topic, sequences.get(topic, known))
         return value
 
     # -- queues ---------------------------------------------------------------------------
@@ -466,7 +466,7 @@ class SqlSession(SqlFinishedSession, Session, PurgesInBulk):
     async def append(
         self, stream: str, entries: Sequence[Entry], *, wake: Sequence[Topic] = ()
     ) -> list[int]:
-        return await self._change(wake, streams.append, stream, entries, mark=max)
+        return await self._change(wake, streams.append, stream, entries, sequence_of=max)
 
     async def read(self, stream: str, after: int, limit: int) -> list[StreamEvent]:
         return await self._reads.run(Mode.READ, streams.read, stream, after, limit)
@@ -554,11 +554,11 @@ class SqlSession(SqlFinishedSession, Session, PurgesInBulk):
 
     async def signal(self, topics: Sequence[Topic]) -> None:
         announced = [topic for topic in topics if topic.kind in self.announced_kinds]
-        marks: Marks = {}
+        sequences: Sequences = {}
         if announced:
-            marks = await self._driver.run(Mode.WRITE, self.announce, announced)
+            sequences = await self._driver.run(Mode.WRITE, self.announce, announced)
         for topic in topics:
-            self._woke(topic, marks.get(topic))
+            self._woke(topic, sequences.get(topic))
 
     async def dump(
         self, kind: RecordKind, after: tuple[Scalar, ...] | None, limit: int
@@ -592,10 +592,10 @@ class SqlTxSession(SqlSession, TxSession):
         self._spent = False
         self._on_loss: Callable[[], None] | None = None
 
-    def _woke(self, topic: Topic, mark: int | None) -> None:  # noqa: ARG002
-        # Delay the notification until the commit, and drop `mark` (the last offset). Offsets can be
-        # reused after a rollback to a savepoint, and a receiver would ignore a later notification
-        # with an offset that it had already seen.
+    def _woke(self, topic: Topic, sequence: int | None) -> None:  # noqa: ARG002
+        # Delay the notification until the commit, and drop `sequence` (the last offset). Offsets
+        # can be reused after a rollback to a savepoint, and a receiver would ignore a later
+        # notification with an offset that it had already seen.
         self._woken[topic] = None
 
     def on_loss(self, callback: Callable[[], None]) -> None:

@@ -43,8 +43,8 @@ class Audit:
 
     async def subjects(self) -> list[str]:
         """Return the subjects to check now, which are usually none."""
-        records, mark = self._records, self._records.store.mark()
-        if mark < self._due or records.can_skip_check(AUDIT_S):
+        records, monotonic_now = self._records, self._records.store.mark()
+        if monotonic_now < self._due or records.can_skip_check(AUDIT_S):
             return []
         cursor = await records.get(AUDIT_CURSOR_KEY)
         after, quick = json.loads(cursor.value) if cursor else ("", True)
@@ -54,5 +54,5 @@ class Audit:
         write = record(AUDIT_CURSOR_KEY, (after, quick), _CURSOR_TTL)
         if cursor is None or cursor.value != write.value:
             await (await records.writer()).put_records((write,))
-        self.count, self._due = WHEN_IDLE, mark + (CHECK_S if quick else AUDIT_S)
+        self.count, self._due = WHEN_IDLE, monotonic_now + (CHECK_S if quick else AUDIT_S)
         return [layout.subject_in(each.key) for each in page]

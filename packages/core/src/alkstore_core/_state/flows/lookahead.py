@@ -47,10 +47,13 @@ REMEMBERED: Final = 500
 
 
 class Lookahead:
-    """The first waiting jobs of the groups that a worker has checked. `mark` is `Store.mark`."""
+    """The first waiting jobs of the groups that a worker has checked.
 
-    def __init__(self, mark: Callable[[], float]) -> None:
-        self._mark = mark
+    `monotonic` is the store's clock, `Store.mark`.
+    """
+
+    def __init__(self, monotonic: Callable[[], float]) -> None:
+        self._monotonic = monotonic
         self._lines: dict[str, tuple[float, list[tuple[StoredRecord, Located]]]] = {}
         self._had_turn: set[int] = set()
         """Jobs that have run here. When another job has their group to itself, they have ended."""
@@ -58,7 +61,7 @@ class Lookahead:
     def depth(self, group: str, groups: int) -> int:
         """Return how many waiting jobs to read, until the next check, for one of `groups`."""
         until, line = self._lines.get(group, (0, []))
-        if not line or self._mark() > until:
+        if not line or self._monotonic() > until:
             return 1
         used = sum(found.job.id in self._had_turn for _, found in line)
         # Jobs that are not used are read again, so a check of many groups has a smaller margin.
@@ -69,7 +72,7 @@ class Lookahead:
         """Return whether a group can go on for several jobs, and for `seconds`, without a read."""
         until, line = self._lines.get(group, (0, []))
         left = sum(found.job.id not in self._had_turn for _, found in line)
-        return left > RESERVE and self._mark() + seconds < until
+        return left > RESERVE and self._monotonic() + seconds < until
 
     def note(self, group: str, front: Iterable[StoredRecord], jobs: Mapping[str, Located]) -> None:
         """Remember the start of a group's line. `jobs` were read after it."""
@@ -77,7 +80,7 @@ class Lookahead:
         if len(self._lines) > REMEMBERED:
             self._lines.clear()
         if line := [(place, found) for place in front if (found := jobs.get(place.owner or ""))]:
-            self._lines[group] = self._mark() + FRESH_S, line
+            self._lines[group] = self._monotonic() + FRESH_S, line
 
     def with_next(self, job: Job, ack: Settlement) -> Settlement:
         """Add the release of the next job, if it is known, to the `ack` of a job that has run."""
@@ -89,7 +92,7 @@ class Lookahead:
         self._had_turn.add(job.id)
         until, line = self._lines[group]
         left = [(place, found) for place, found in line if found.job.id not in self._had_turn]
-        if not left or self._mark() > until:
+        if not left or self._monotonic() > until:
             return ack
         place, first = left[0]
         if first.job.id < job.id:

@@ -158,14 +158,14 @@ class Releaser:
     """Releases jobs, and remembers what one worker has learned from that in one epoch.
 
     Args:
-        mark: The store's `Store.mark`.
+        monotonic: The store's clock, `Store.mark`.
         rates: Whether to observe rate limits.
 
     """
 
-    def __init__(self, mark: Callable[[], float], *, rates: bool) -> None:
+    def __init__(self, monotonic: Callable[[], float], *, rates: bool) -> None:
         self.released_ids = ReleasedIds()
-        self.lookahead = Lookahead(mark)
+        self.lookahead = Lookahead(monotonic)
         self._rates = rates
 
     async def release(

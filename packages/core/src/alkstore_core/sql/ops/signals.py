@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-Marks = dict["Topic", int | None]
+Sequences = dict["Topic", int | None]
 """Maps each topic to notify to the notification's sequence number, or `None` if it has none."""
 
 _channel = bindparam("channel", type_=Text)
@@ -104,29 +104,29 @@ SCHEDULES_STATE = select(
 )
 
 
-def notify(topics: Sequence[Topic]) -> Op[Marks]:
+def notify(topics: Sequence[Topic]) -> Op[Sequences]:
     """Record a notification on each channel, and return their new sequence numbers."""
-    marks: Marks = {}
+    sequences: Sequences = {}
     if len(topics) == 1:
-        ((marks[topics[0]],),) = (yield NOTIFY, {"channel": topics[0].name}).rows
+        ((sequences[topics[0]],),) = (yield NOTIFY, {"channel": topics[0].name}).rows
     else:
         names = as_json(dict.fromkeys(topic.name for topic in topics))
         numbers = dict((yield NOTIFY_MANY, {"channels": names}).rows)
-        marks = {topic: numbers[topic.name] for topic in topics}
+        sequences = {topic: numbers[topic.name] for topic in topics}
     yield FORGET_IDLE, {}
-    return marks
+    return sequences
 
 
 def announced(
-    announce: Callable[[Sequence[Topic]], Op[Marks]],
+    announce: Callable[[Sequence[Topic]], Op[Sequences]],
     topics: Sequence[Topic],
     op: Callable[..., Op[T]],
     *args: object,
-) -> Op[tuple[T, Marks]]:
+) -> Op[tuple[T, Sequences]]:
     """Run `op` and, if its result is truthy, notify `topics` in the same transaction.
 
     Return the result and the notifications' sequence numbers.
     """
     value = yield from op(*args)
-    marks = (yield from announce(topics)) if value else {}
-    return value, marks
+    sequences = (yield from announce(topics)) if value else {}
+    return value, sequences

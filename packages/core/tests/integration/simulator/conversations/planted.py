@@ -69,7 +69,7 @@ BUGS = [
     # A wait in the worker takes a message of another topic.
     ("lost message", 8, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
     # A key names the job that its message would have started, and not the one that it reached.
-    ("repeated request", 618, KeyedMessage._once, '"ref": ref', '"ref": mark.version'),
+    ("repeated request", 618, KeyedMessage._once, '"ref": ref', '"ref": marker.version'),
     # A message takes the unique key from a dead job, as an enqueue does.
     ("replaced state", 618, KeyedMessage.write, "is None:", _REPLACE_DEAD_JOB),
     # A renamed clean-up stays, and a removed one is dropped or not reported.
