@@ -60,12 +60,11 @@ PLANS = {
     "list dead": (dead_letters.LIST_DEAD, {f"{DEAD} (queue=? AND id>?)"}),
     "end waits": (waits.END_WAITS, {BY_ID}),
     "settle: KEEP": (settling.KEEP, {BY_ID}),
-    "settle: KEEP_ALIKE": (settling.KEEP_ALIKE, {BY_ID}),
     "settle: WAIT": (settling.WAIT, {BY_ID}),
     "promote to": (job_control.PROMOTE_TO, {BY_ID}),
     **{
         f"settle: {name}": (getattr(settling, name), {BY_ID})
-        for name in ("ACK", "ACK_ALIKE", "LIVE", "EXTEND", "RETRY", "RELEASE", "SNOOZE", "REFUND")
+        for name in ("ACK", "LIVE", "EXTEND", "RETRY", "RELEASE", "SNOOZE", "REFUND")
     },
     "delete records": (settling.DELETE_RECORDS, {BY_KEY}),
     "unclaimed past expiry": (

@@ -18,14 +18,6 @@ WHERE given.time IS NULL)) AND alkstore.__alkstore_jobs.queue = $4::VARCHAR AND 
  DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
 FROM locked)));
 
--- ACK_ALIKE
-WITH locked AS MATERIALIZED
-(SELECT alkstore.__alkstore_jobs.id AS id
-FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND alkstore.__alkstore_jobs.attempts = $2::BIGINT AND (alkstore.__alkstore_jobs.claimed_at = $3::BIGINT OR $3::BIGINT IS NULL) AND alkstore.__alkstore_jobs.queue = $4::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
- DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
-FROM locked)));
-
 -- ACK_EACH
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id

@@ -14,29 +14,6 @@ WHERE alkstore.__alkstore_jobs.id = ANY (CAST((SELECT CAST($3::VARCHAR AS BIGINT
  UPDATE alkstore.__alkstore_jobs SET claim_expires_at=CASE WHEN ($1::BIGINT > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $1::BIGINT END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
 FROM locked))) RETURNING alkstore.__alkstore_jobs.id;
 
--- ACK_ONE
-DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = $1::BIGINT AND alkstore.__alkstore_jobs.attempts = $2::BIGINT AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($4::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.claimed_at = $5::BIGINT OR $5::BIGINT IS NULL) AND (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $6::VARCHAR;
-
--- ACK_ALIKE
-WITH locked AS MATERIALIZED
-(SELECT alkstore.__alkstore_jobs.id AS id
-FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND alkstore.__alkstore_jobs.attempts = $2::BIGINT AND alkstore.__alkstore_jobs.claimed_at = coalesce($3::BIGINT, alkstore.__alkstore_jobs.claimed_at) AND (alkstore.__alkstore_jobs.queue || '') = ($4::TEXT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])] AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $6::VARCHAR ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
- DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
-FROM locked)));
-
--- KEEP_ALIKE
-WITH locked AS MATERIALIZED
-(SELECT alkstore.__alkstore_jobs.id AS id
-FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND alkstore.__alkstore_jobs.attempts = $2::BIGINT AND alkstore.__alkstore_jobs.claimed_at = coalesce($3::BIGINT, alkstore.__alkstore_jobs.claimed_at) AND (alkstore.__alkstore_jobs.queue || '') = ($4::TEXT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])] AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $6::VARCHAR ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs),
-acked AS
-(DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
-FROM locked))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, (SELECT CAST($7::VARCHAR AS JSONB) AS anon_9) -> CAST(alkstore.__alkstore_jobs.id AS TEXT) AS sent)
- INSERT INTO alkstore.__alkstore_finished_jobs (ref, job_id, task, queue, state, arguments, headers, priority, attempts, worker, error, enqueued_at, started_at, finished_at, keep_until, details) SELECT substr(acked.headers, 18, 32) AS substr_1, acked.id, CAST(acked.sent ->> 2 AS TEXT) AS anon_1, CAST(acked.sent ->> 3 AS TEXT) AS anon_2, 'succeeded', (CAST((convert_from(acked.payload, 'UTF8')) AS JSON)) AS anon_3, (CAST('{}' AS JSON)) AS anon_4, acked.priority, acked.attempts, acked.worker_id, acked.last_error, acked.created_at, CAST(acked.sent ->> 0 AS DOUBLE PRECISION) AS anon_5, CAST(acked.sent ->> 1 AS DOUBLE PRECISION) AS anon_6, CAST(acked.sent ->> 4 AS BIGINT) AS anon_7, (CAST(CAST(acked.sent ->> 5 AS TEXT) AS JSON)) AS anon_8
-FROM acked
-WHERE acked.sent IS NOT NULL ON CONFLICT (ref) DO UPDATE SET job_id = excluded.job_id, task = excluded.task, queue = excluded.queue, state = excluded.state, arguments = excluded.arguments, headers = excluded.headers, priority = excluded.priority, attempts = excluded.attempts, worker = excluded.worker, error = excluded.error, enqueued_at = excluded.enqueued_at, started_at = excluded.started_at, finished_at = excluded.finished_at, keep_until = excluded.keep_until, details = excluded.details;
-
 -- ACK
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
