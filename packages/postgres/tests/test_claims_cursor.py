@@ -12,7 +12,7 @@ from sqlalchemy.dialects.postgresql import asyncpg as dialect
 from alkstore_core import DatabaseError, EnqueueOpts, ManualClock
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres._ops import claim_cursor as fronts
+from alkstore_postgres._ops import claim_cursor as cursors
 from alkstore_postgres._ops import claims
 
 pytestmark = pytest.mark.slow
@@ -28,7 +28,7 @@ ORDER BY priority DESC, run_at, id LIMIT 1
 def always(monkeypatch):
     """Make every claim count as slow, and keep cursors from expiring."""
     monkeypatch.setattr(claims, "SLOW_SECONDS", -1)
-    monkeypatch.setattr(fronts, "LIFE_SECONDS", 1e9)
+    monkeypatch.setattr(cursors, "LIFE_SECONDS", 1e9)
 
 
 @pytest.fixture
@@ -218,7 +218,7 @@ async def test_an_expired_cursor_is_ignored(always, monkeypatch, store, postgres
         await other.fetch(f"{BEST} FOR UPDATE")
         assert [1] == await claimed(queue)
         await held.rollback()
-    monkeypatch.setattr(fronts, "LIFE_SECONDS", -1)
+    monkeypatch.setattr(cursors, "LIFE_SECONDS", -1)
 
     assert [0] == await claimed(queue)
 
@@ -283,7 +283,7 @@ async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url)
         since = await sql.fetchval("SELECT CAST(CAST(pg_current_xact_id() AS text) AS bigint)")
         await queue.enqueue_many(["x"] * 10)
         row = {"queue": "q", "worker_id": "w", "limit": 1, "now": None, "slow": 1.0}
-        front = fronts.ClaimCursor(last.priority, last.run_at, last.id, since, 0.0)
+        cursor = cursors.ClaimCursor(last.priority, last.run_at, last.id, since, 0.0)
 
         async def pages(statement, given):
             compiler = Compiler(dialect.dialect()).for_schema("alkstore")
@@ -292,10 +292,10 @@ async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url)
             first = next(line for (line,) in rows if "Buffers" in line)
             return sum(int(part.partition("=")[2]) for part in first.split() if "=" in part)
 
-        from_front = await pages(claims.CLAIM_BEHIND, {**row, **front.parameters})
+        from_cursor = await pages(claims.CLAIM_BEHIND, {**row, **cursor.parameters})
         from_beginning = await pages(claims.CLAIM, row)
 
-    assert from_front * 4 < from_beginning
+    assert from_cursor * 4 < from_beginning
 
 
 async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
@@ -331,15 +331,15 @@ async def test_the_cursor_is_set_to_the_last_claimed_job_that_has_a_marker(store
     queue = store.queue("q")
     await queue.enqueue_many(range(3))
     first, second, third = [handle.job for handle in await queue.claim_batch("w", 3)]
-    known = fronts.ClaimCursors()
+    known = cursors.ClaimCursors()
 
     known.put("q", [(first, None), (second, None)])
     assert known.get("q") is None
     known.put("q", [(first, 5), (second, 7), (third, None)])
-    front = known.get("q")
-    assert (second.priority, second.run_at, second.id, 7) == front[:4]
-    known.put("q", [(third, None)], moved=front)
-    assert front is known.get("q")
+    cursor = known.get("q")
+    assert (second.priority, second.run_at, second.id, 7) == cursor[:4]
+    known.put("q", [(third, None)], moved=cursor)
+    assert cursor is known.get("q")
 
 
 async def test_a_cursor_keeps_no_payload(store):
@@ -349,6 +349,6 @@ async def test_a_cursor_keeps_no_payload(store):
     queue = store.queue("q")
     await queue.enqueue("x")
     (handle,) = await queue.claim_batch("w", 1)
-    known = fronts.ClaimCursors()
+    known = cursors.ClaimCursors()
     known.put("q", [(handle.job, 5)])
     assert {int, float} == set(map(type, known.get("q")))

@@ -80,7 +80,8 @@ class PostgresOpts:
     pool_timeout: float = attrs.field(default=10.0, converter=to_seconds, validator=_seconds)
     """Seconds to wait for a free connection before raising `DatabaseError`.
 
-    Ignored if you pass your own engine.
+    If you pass your own engine, its pool has its own timeout. This one still limits the wait for a
+    server that has too many clients.
     """
 
     connect_timeout: float = attrs.field(default=10.0, converter=to_seconds, validator=_seconds)
