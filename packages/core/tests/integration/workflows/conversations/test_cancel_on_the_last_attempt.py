@@ -106,6 +106,17 @@ async def test_the_job_of_a_lost_worker_is_cancelled(trips, store, clock, caplog
     assert not [each async for each in Records(store).scan("cancel/")]
 
 
+@on_memory
+@pytest.mark.parametrize("runner", ["burst", "drain"])
+async def test_one_run_finds_the_death_and_runs_the_clean_up(trips, clock, runner):
+    """The run that finds the expired claim does not end before the clean-up has run."""
+    await trips.claim(ref := await trips.trip.enqueue())
+    assert await ref.cancel()
+    await clock.advance(61)
+    await (trips.app.run(burst=True, signals=False) if runner == "burst" else drain(trips.app))
+    assert trips.events == ["clean-up"]
+
+
 async def test_without_a_cancel_it_is_dead(trips):
     """A cancel that comes after the death is not accepted."""
     await trips.claim(ref := await trips.trip.enqueue())
