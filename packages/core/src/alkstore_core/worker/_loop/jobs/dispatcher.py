@@ -83,7 +83,7 @@ class Dispatcher:
                     return
             if self.wants_slots():
                 await self._claim_for_slots()
-        except Exception as error:  # noqa: BLE001 - `Runner.run` raises it after the shutdown..
+        except Exception as error:  # noqa: BLE001 - `Runner.run` raises it after the shutdown.
             self._fail(error)
         finally:
             self._intake.end_claim()

@@ -42,6 +42,7 @@ def begin_basis(run: Run, epoch: str, task: str, store: Store) -> None:
 async def _has_freed(key: str, ref: str, session: Session) -> bool:
     """Return whether the database still shows that a job freed its unique key at its start.
 
-    If that commit was lost, new enqueues are taken for duplicates of a job that has yet to start.
+    If that commit was lost, the job holds its key again although it has started. A new enqueue is
+    then taken for a duplicate, and relies on this job to do work that it may already have passed.
     """
     return await read_versions(session, (key,)) != {key: ref}

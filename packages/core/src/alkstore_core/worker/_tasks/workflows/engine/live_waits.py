@@ -109,7 +109,11 @@ class LiveWaits:
         self._woke_at = self._store.mark()
 
     def extend_timeout(self, busy_since: Iterable[float]) -> None:
-        """Restart the task's timeout from the last wait's end, or the earliest `busy_since`."""
+        """Restart the task's timeout from the end of the last wait, as a new run would.
+
+        Work that began before then gets no extra time: if a time in `busy_since` is earlier, the
+        timeout counts from the earliest one.
+        """
         run = self._workflow.run
         if run.timeout and not run.cause and run.ends_at < self._woke_at + run.timeout:
             run.ends_at = max(run.ends_at, min([self._woke_at, *busy_since]) + run.timeout)

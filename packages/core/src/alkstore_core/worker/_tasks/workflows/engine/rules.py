@@ -127,7 +127,10 @@ class Rules(ABC):
         """Allow writes outside steps, because `job.once` has returned true and guards them."""
 
     def drop_reporter(self) -> Callable[[], None] | None:
-        """Return a callback that reports a checkpoint as never awaited, or `None`."""
+        """Return a callback that reports a checkpoint as never awaited, or `None`.
+
+        The caller must keep the callback only until the checkpoint is awaited.
+        """
         return None
 
     def allow_yield(self) -> None:

@@ -132,7 +132,8 @@ class SavedOrder:
         if run.timeout and workflow.context.store.mark() > run.ends_at - run.timeout / 4:
             return False
         # Wait longer if a blocked branch's parent is polling or doing I/O, since that would restart
-        # after a suspension and lose its race. But a child job may need this job's slot.
+        # after a suspension and lose its race. Waits for children do not count, because a child job
+        # may need this job's slot.
         waits = (point for point in blocked if not point.has("children"))
         parents = {each for point in waits for each in point.branch.lineage()}.intersection(busy)
         is_racing = is_real and any(

@@ -1,4 +1,7 @@
-"""Find the application's source lines in a call stack, for the message of a hold."""
+"""Find the application's source lines in a call stack, for the message of a hold.
+
+Whether a job is held never depends on the result.
+"""
 
 from __future__ import annotations
 

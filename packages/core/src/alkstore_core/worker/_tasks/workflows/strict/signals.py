@@ -52,7 +52,7 @@ def hold_for_signal(
 
 
 def _is_outcome_of_another(point: Checkpoint) -> bool:
-    """Return whether the replay of an earlier wait for the same signal needs its record."""
+    """Return whether an earlier wait that is named after the signal needs its record to replay."""
     workflow, key = point.workflow, layout.step(point.ref, point.signal, "waited")
     waited = workflow.times.get(key) or workflow.saved.get(key)
     return bool(point.name != point.signal and waited and json.loads(waited.value).get("had_value"))

@@ -32,7 +32,7 @@ class Turns(Generic[S]):
         self._skipped: set[str] = set()
         self._ready: dict[str, S] = {}
         self.taken = 0
-        """The number of the latest turn that a branch has taken."""
+        """The highest turn number that a branch has taken."""
 
     def is_replaying(self) -> bool:
         """Return whether a turn that an earlier run saved is still to come."""
