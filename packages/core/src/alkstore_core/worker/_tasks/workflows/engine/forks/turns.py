@@ -3,6 +3,7 @@
 Branches can share variables, such as a list or a budget, so that order is part of the workflow's
 state. Each outcome has a numbered *turn*, which is saved before its branch receives the outcome.
 The number is part of the record's key, so two overlapping deliveries cannot save different orders.
+A *token* is the string that identifies an outcome in every run.
 """
 
 from __future__ import annotations
