@@ -10,7 +10,7 @@ from pathlib import Path
 import psycopg
 import pytest
 from peer_processes import Calls
-from releases import LATEST, RELEASES
+from releases import LATEST, LATEST_TWO, RELEASES
 from sample_data import NOW
 
 from alkstore_core import ManualClock, open_store
@@ -27,24 +27,30 @@ def pytest_configure(config):
     """Register this suite's markers."""
     for line in (
         "newest_recording: no later release has recorded this case's sample",
-        "one_engine_if_older: before the newest recording, one engine's case is a `repeat`",
+        "every_release: CI runs this test on every release, and not only on the latest two",
     ):
         config.addinivalue_line("markers", line)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Make the cases of older recordings `slow`, and let marked ones take turns on the engines."""
+    """Make the cases of older releases `slow`, and those before the latest two a `repeat`."""
     for item in items:
-        params = item.callspec.params if hasattr(item, "callspec") else {}
-        if params.get("release", LATEST) == LATEST or item.get_closest_marker("newest_recording"):
+        version = _version_of(item)
+        if version == LATEST or item.get_closest_marker("newest_recording"):
             continue
         item.add_marker(pytest.mark.slow)
-        if item.get_closest_marker("one_engine_if_older"):
-            version, engine = params["release"], params["engine"]
-            repeated = ("sqlite", "postgres")[list(RELEASES).index(version) % 2]
-            if engine == repeated:
-                item.add_marker(pytest.mark.repeat)
+        if version not in LATEST_TWO and not item.get_closest_marker("every_release"):
+            item.add_marker(pytest.mark.repeat)
+
+
+def _version_of(item):
+    """Return the release that a case's parameters name, or else the latest one."""
+    params = item.callspec.params if hasattr(item, "callspec") else {}
+    if "peers" in params:
+        _, version = params["peers"].split()
+        return version
+    return params.get("release") or params.get("version") or LATEST
 
 
 @pytest.fixture(params=RELEASES)

@@ -124,6 +124,7 @@ COMMITS = {
 }
 RELEASES = {version: Release(version, commit) for version, commit in COMMITS.items()}
 LATEST = list(RELEASES)[-1]
+LATEST_TWO = list(RELEASES)[-2:]
 WITH_CONVERSATIONS = [version for version, release in RELEASES.items() if release.has_conversations]
 WITH_FLOWS = [version for version, release in RELEASES.items() if release.has_flows]
 WITH_FORKS = [version for version, release in RELEASES.items() if release.has_forks]

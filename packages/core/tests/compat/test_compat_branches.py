@@ -51,8 +51,7 @@ async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, e
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on(f"sqlite-{newest('branches')}|0.5")
+@pytest.mark.repeat_on(f"sqlite-{newest('branches')}")
 async def test_old_workflows_with_branches_finish_under_the_current_code(flows, refs, clock):
     """A worker of an earlier release was killed in the middle of workflows with concurrent
     branches. The current code finishes each with the right result, and repeats no saved step.
@@ -88,7 +87,6 @@ async def test_old_workflows_with_branches_finish_under_the_current_code(flows, 
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_an_old_job_can_be_rerun(flows, refs, clock):
     """`Fleet.rerun` copies a job that finished or died under an earlier release. The copy runs from
     the start, with the original's arguments and options.
@@ -106,7 +104,6 @@ async def test_an_old_job_can_be_rerun(flows, refs, clock):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_schedules_paused_by_an_earlier_release_stay_paused(flows, clock):
     """An earlier release paused two schedules. A current worker enqueues no jobs for them, although
     several runs become due. Once the schedules are resumed, each enqueues as many of its missed

@@ -55,7 +55,6 @@ async def test_old_celery_history_reads_the_same(release, engine, restored):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 @pytest.mark.repeat_on(f"postgres-{newest('kept')}")
 async def test_old_celery_tasks_can_be_redriven_and_rerun(restored):
     """An earlier release stored Celery tasks that had failed, succeeded or been cancelled. The

@@ -104,7 +104,6 @@ async def test_an_old_chain_is_read_from_its_first_job(refs):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_old_chains_and_clean_ups_are_finished(flows, refs, clock):
     """A current worker finishes the jobs of a killed worker, and adds to their logs. No repeated
     message arrives, and a cancelled chain does not go on. Each clean-up runs once, but not while

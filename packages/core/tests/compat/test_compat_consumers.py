@@ -10,7 +10,7 @@ from releases import RELEASES
 from alkstore_core import InvalidArgument, open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.repeat
 
 WAIT_S = 60
 LEDGER = ("orders", "ledger")

@@ -105,7 +105,6 @@ async def test_an_old_closed_topic_refuses_messages(refs, clock):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_old_conversations_are_finished(flows, refs, clock):
     """A current worker finishes the conversations of a killed worker. Each job gets every message
     once, the old ones first. A cancelled job's latest clean-up runs once, with the job's headers,

@@ -11,6 +11,7 @@ pytestmark = each_recording("store")
 each_driver = pytest.mark.parametrize("driver", ["sqlite3", "turso"])
 
 
+@pytest.mark.every_release
 async def test_an_old_database_reads_the_same_and_reuses_no_ids(release, engine, store):
     """An earlier release wrote a database, and recorded what it read back. The current code reads
     the same data from that database. The job ids, stream offsets and lock fencing tokens that it

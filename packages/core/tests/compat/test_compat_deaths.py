@@ -61,7 +61,6 @@ async def test_an_event_whose_offset_an_old_handler_saved_is_skipped_once(store)
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_old_dead_runs_count_until_a_success(store, clock):
     """A current worker enqueues further runs. While they die, each finding keeps the time of the
     first old death. It ends when a run succeeds.

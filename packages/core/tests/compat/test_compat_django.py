@@ -17,7 +17,7 @@ if django.VERSION >= (6,):
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize("worker", ["old", "current"])
 def test_django_jobs_run_across_versions(worker, tmp_path, environment_of):
     """A Django project enqueues jobs under alkstore 0.2, and a worker with the current code runs

@@ -19,16 +19,7 @@ INSERT = """INSERT INTO __alkstore_enqueue (task, arguments, run_at)
     VALUES ('t', '{"label": "sql"}', '2020/1/1 9:00+01')"""
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("engine", "version"),
-    [
-        ("postgres", "0.4"),
-        ("sqlite", "0.5"),
-        pytest.param("sqlite", "0.4", marks=pytest.mark.repeat),
-        pytest.param("postgres", "0.5", marks=pytest.mark.repeat),
-    ],
-)
+@pytest.mark.parametrize("version", ["0.4", "0.5"])
 def test_an_old_worker_runs_jobs_enqueued_from_sql(
     engine, version, environment_of, request, tmp_path
 ):

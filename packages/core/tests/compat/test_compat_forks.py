@@ -54,7 +54,6 @@ async def test_old_map_parallel_and_race_calls_read_the_same(release, engine, st
         pytest.param("postgres", False, marks=pytest.mark.repeat),
     ],
 )
-@pytest.mark.one_engine_if_older
 async def test_old_map_parallel_and_race_calls_are_finished(release, engine, store, clock, deploy):
     """A worker of an earlier release was killed in the middle of workflows that use `map`,
     `parallel` and `race`. A current worker brings each workflow to its expected outcome, and

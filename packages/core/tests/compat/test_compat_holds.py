@@ -55,8 +55,7 @@ async def test_an_old_held_job_keeps_its_unique_key(store, recorded):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
-@pytest.mark.repeat_on("postgres|0.[67]")
+@pytest.mark.repeat_on("postgres")
 async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded, clock):
     """The current code is deployed with a workflow that still breaks the rules. It tries the jobs
     whose hold a deploy may end, and holds them again for the same reason, without running a step.
@@ -75,7 +74,6 @@ async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 @pytest.mark.repeat_on(f"sqlite-{newest('holds')}")
 async def test_old_held_jobs_finish_after_a_rollback_or_run_now(store, recorded, clock):
     """The current code is deployed with the workflow as it was before the bad change. The held jobs

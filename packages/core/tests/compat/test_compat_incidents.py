@@ -45,7 +45,6 @@ async def test_old_consumers_and_setbacks_read_the_same(release, engine, store):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_current_successes_end_an_old_run_of_failures(store, clock):
     """A task that failed on the old worker succeeds on a current one. Only its finding ends."""
     flows = Incidents(store, consumers=())
@@ -58,7 +57,6 @@ async def test_current_successes_end_an_old_run_of_failures(store, clock):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_old_consumers_continue(store, clock):
     """A current worker continues each consumer at its offset. Old pauses last until a resume, and
     the event that has stopped a consumer can be skipped.

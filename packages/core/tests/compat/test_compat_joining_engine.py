@@ -49,7 +49,7 @@ def run(release, tmp_path):
     )
 
 
-@pytest.mark.repeat_on("0.[78]")  # Their engines have the same source as that of 0.9.
+@pytest.mark.repeat_on("0.8")  # Its engine has the same source as that of 0.9.
 def test_a_django_project_runs_on_an_old_engine(run):
     """Django finds the engine by its vendor, and a worker runs only the job that committed."""
     done = run(sys.executable, "-c", PROJECT)

@@ -55,7 +55,6 @@ async def test_old_leftovers_and_dropped_messages_read_the_same(release, engine,
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_a_deploy_continues_from_old_leftovers(flows, refs, clock, caplog):
     """A replay reports only the new leftover, by its stored name, and a cancel runs each clean-up
     once. A rollback gives dropped messages back, unless the job has done work without them.
@@ -85,7 +84,6 @@ async def test_a_deploy_continues_from_old_leftovers(flows, refs, clock, caplog)
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_a_replay_stores_no_value_from_before_an_old_turn(flows, refs, clock):
     """A deploy adds calls of `publish`. A step that resumes still sees the last old value."""
     await clock.advance(2 * WAIT)
@@ -94,7 +92,6 @@ async def test_a_replay_stores_no_value_from_before_an_old_turn(flows, refs, clo
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_an_old_clean_up_gets_its_expiry_back(flows, clock):
     """A clean-up has waited for longer than its `expires`. It runs with the time that it had."""
 

@@ -59,7 +59,6 @@ async def test_old_results_and_messages_keep_their_unset_fields(flows, refs):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_old_jobs_get_their_models_with_the_same_unset_fields(flows, refs, clock):
     """An earlier release stored models with unset fields in arguments, checkpoints, signals and
     schedules. Under the current code, each job gets its models with the same fields set, also after

@@ -41,7 +41,7 @@ app.close_sync()
 """
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize("old", ["producer", "parent"])
 def test_pydantic_values_arrive_intact_across_versions(old, environment_of, tmp_path):
     """Release 0.5 enqueues a job whose arguments are Pydantic models, and the current code runs it.
@@ -95,6 +95,7 @@ app.close_sync()
 
 
 @pytest.mark.slow
+@pytest.mark.repeat_on("start|finish")  # Release 0.6 runs that half.
 @pytest.mark.parametrize(
     ("kind", "old"),
     [(kind, old) for kind in ("workflow", "task") for old in ("start", "finish")]

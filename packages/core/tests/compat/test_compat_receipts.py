@@ -103,7 +103,6 @@ async def test_a_repeat_of_an_old_request_says_whether_it_was_read(flows):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_old_defaults_keep_their_time_zones(flows, refs, clock):
     """A replay gets the times and zones that an old worker added to a signal and to a message."""
     waiting = {label: refs[label] for label in ("signal", "message")}

@@ -73,7 +73,6 @@ async def test_old_replaced_and_sql_jobs_read_the_same(release, engine, flows, r
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_old_replaced_and_sql_jobs_run_once_when_due(flows, refs, clock):
     """An earlier release enqueued some jobs with `replace=True`, and others with a SQL `INSERT`. A
     current worker runs each job once, when it is due, with the right arguments and options.
@@ -91,7 +90,6 @@ async def test_old_replaced_and_sql_jobs_run_once_when_due(flows, refs, clock):
     assert sum(":new" in value for value in values) == len(flows.effects)
 
 
-@pytest.mark.one_engine_if_older
 async def test_the_current_code_replaces_old_jobs_that_have_not_started(flows, refs, clock):
     """An earlier release enqueued jobs with unique keys. The current code enqueues the same keys
     with `replace=True`. An old job that has not started is replaced by the new call. If the old job

@@ -52,7 +52,6 @@ async def test_old_replays_read_the_same(flows, recorded):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_only_other_arguments_hold_an_old_workflow(flows, recorded, clock):
     """With `check_arguments`, a current worker holds the jobs whose steps or children get other
     values than in an earlier release. It finishes the rest, including one whose argument has a new
@@ -73,7 +72,6 @@ async def test_only_other_arguments_hold_an_old_workflow(flows, recorded, clock)
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_an_old_failed_replay_counts(flows, recorded, clock):
     """A replay has raised once in an earlier release. The job is held after two more of three."""
 
@@ -87,7 +85,6 @@ async def test_an_old_failed_replay_counts(flows, recorded, clock):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_an_old_loop_over_a_changed_set_resumes_in_its_order(flows, recorded, clock):
     """A task of an earlier release added to its set argument, and stopped halfway through the
     items. A current worker gives each saved value to its own item, and takes every item once.

@@ -1,25 +1,23 @@
-"""A running worker of release 0.2 and a current one share a database.
+"""A running worker of release 0.2 or of the latest release shares a database with a current one.
 
 Each test runs twice: with the old release as `one` and the current code as `other`, and reversed.
-The SQLite runs are repeats, because `test_compat_rolling_deploy_workflows.py` shares that
-engine with the latest release.
+`test_compat_rolling_deploy_workflows.py` shares a SQLite file with the latest release.
 """
 
 import uuid
 
 import pytest
 from peer_processes import Calls, running_peers, until
-from releases import RELEASES
+from releases import LATEST, RELEASES
 
 pytestmark = pytest.mark.slow
 
 
-@pytest.fixture(
-    scope="module", params=[pytest.param("sqlite", marks=pytest.mark.repeat), "postgres"]
-)
+@pytest.fixture(scope="module", params=["postgres 0.2", "sqlite 0.2", f"postgres {LATEST}"])
 def peers(request):
     """Start an old and a current process on one database, and return them with their directory."""
-    with running_peers(request, RELEASES["0.2"], request.param) as started:
+    engine, version = request.param.split()
+    with running_peers(request, RELEASES[version], engine) as started:
         yield started
 
 
@@ -226,6 +224,7 @@ def test_fleet_lists_a_worker_of_the_other_version(pair, calls, name):
     calls.finish("running")
 
 
+@pytest.mark.parametrize("peers", ["postgres 0.2", "sqlite 0.2"], indirect=True)
 def test_a_0_2_worker_runs_a_sent_job_but_fires_no_task_schedule(peers):
     """The current code saves a schedule for a task, and enqueues one job of that task with
     `app.send`. A worker of release 0.2 runs the job, but ignores the schedule. Once a current

@@ -12,7 +12,6 @@ from alkstore_core import ManualClock, open_store
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 @each_recording("sets")
 async def test_an_old_loop_over_a_set_resumes_in_its_order(release, engine, restored):
     """A worker of an earlier release was killed while tasks and workflows were halfway through a

@@ -31,6 +31,7 @@ asyncio.run(main(*sys.argv[1:]))
 """
 
 
+@pytest.mark.repeat
 async def test_0_7_lists_a_job_whose_stack_is_reported(environment_of, tmp_path):
     """A job with `keep_logs` hangs in a current worker, until the worker's report has its stack.
     Release 0.7 still lists that worker's job, and reads its status.

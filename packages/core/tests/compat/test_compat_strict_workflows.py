@@ -42,7 +42,6 @@ async def test_old_strict_workflows_read_the_same(release, engine, flows):
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_old_strict_workflows_are_finished(release, engine, flows, clock, caplog):
     """A worker of an earlier release was killed while `@app.workflow` jobs were waiting. A current
     worker finishes each with the right result. It repeats no saved step, and finds that every step,

@@ -112,7 +112,6 @@ async def test_old_locks_limits_and_pauses_still_block_jobs(sample):
 
 
 @each_release
-@pytest.mark.one_engine_if_older
 async def test_interrupted_and_waiting_old_jobs_run_once(sample, clock):
     """A worker of an earlier release was killed while some jobs were running and others were
     waiting. After its claims have expired, a current worker runs each of those jobs exactly once. A
@@ -174,7 +173,6 @@ async def test_an_old_job_with_a_stored_result_succeeds_even_if_marked_dead(samp
 
 
 @each_release
-@pytest.mark.one_engine_if_older
 async def test_jobs_run_once_an_old_pause_or_rate_limit_ends(sample, clock):
     """An earlier release paused one task and used up the hourly rate limit of another. Each task
     has a job waiting. An hour later, a current worker runs the rate-limited job. It runs the other

@@ -164,7 +164,6 @@ async def test_old_workflows_reject_repeated_signals_and_keep_their_unique_keys(
 
 
 @pytest.mark.slow
-@pytest.mark.one_engine_if_older
 async def test_a_current_worker_finishes_old_workflows_and_groups(flows, clock, caplog):
     """A worker of an earlier release was killed, and left unfinished workflows and jobs that wait
     for their turn in a group. A current worker finishes each of these with the expected outcome,
