@@ -49,14 +49,14 @@ endif
 # The tox environments of `make test-all`. The long ones come first, ordered so that one which waits
 # a lot or has a single process runs beside one which computes. `lowest` and `newest` both run
 # core's own tests, so `core` is left out.
-ALL = lint integration conformance-postgres docs-examples contract-suite lowest browser \
+ALL = lint integration conformance-postgres docs-examples lowest browser \
     compat celery postgres newest conformance-sqlite localstores django6 sqlite workspace \
-    tasks-py314 mem-py313 mem types docs types-public alone
+    contract-suite-quick tasks-py314 mem-py313 mem types docs types-public alone
 # The parts of `make test-release`: each suite's repeats, and the runs that no other tier has.
 REPEATS = integration compat contract-suite docs-examples celery postgres localstores sqlite core \
     mem browser workspace django6-repeats alone
 RELEASE = behaviour behaviour-lowest lowest-others saboteurs windows conformance $(REPEATS) \
-    alone-lowest full-size cluster
+    contract-suite-slow alone-lowest full-size cluster
 PARTS = $(patsubst repeats,$(REPEATS),$(subst $(comma), ,$(or $(LEGS),$(RELEASE))))
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow or repeat)"
 

@@ -21,6 +21,8 @@ TOX = configparser.ConfigParser(interpolation=None)
 TOX.read(ROOT / "tox.ini")
 NEED_THE_INTERNET = {"celery-upstream", "links", "prereleases"}
 MEASURE_THE_TESTS = {"coverage", "mutation"}
+# CI runs core's tests in `lowest`, and leaves the conformance suite's slow ones to a release.
+SPLIT_OR_REPLACED = {"core", "contract-suite"}
 IN_ONE_TIER = {"cluster", "windows"}
 SUITES = [
     *ROOT.glob("*/tests"),
@@ -67,7 +69,9 @@ def test_every_environment_is_in_a_tier():
     others = {name for name in sections().keys() - in_tiers if "-py3" not in name}
     assert in_tiers <= sections().keys()
     assert others == NEED_THE_INTERNET | MEASURE_THE_TESTS
-    assert set(TOX["tox"]["env_list"].split()) - listed("ALL") == {"core"}
+    assert set(TOX["tox"]["env_list"].split()) - listed("ALL") == SPLIT_OR_REPLACED
+    assert "contract-suite-quick" in listed("ALL")
+    assert "contract-suite-slow" in listed("RELEASE")
 
 
 @pytest.mark.parametrize("suite", [str(suite.relative_to(ROOT)) for suite in SUITES])
@@ -79,7 +83,7 @@ def test_every_suite_follows_the_tier(suite):
         for command in section["commands"].splitlines()
         if suite in command.split() and not {"--tier", "--alone"} & set(command.split())
     }
-    assert names & (listed("ALL") | {"core"}) & listed("REPEATS")
+    assert names & (listed("ALL") | SPLIT_OR_REPLACED) & listed("REPEATS")
 
 
 def test_every_test_with_a_full_size_runs_at_it():
@@ -125,7 +129,7 @@ def test_other_parts_of_a_release_fix_their_tier():
     """A part such as `behaviour` would otherwise select only repeats, and pass with none."""
     for name in listed("RELEASE") - listed("REPEATS"):
         for command in sections()[name]["commands"].splitlines():
-            if "{[testenv]pytest" in command and not command.startswith("!lowest:"):
+            if "{[testenv]pytest" in command and not command.startswith(("!lowest:", "quick:")):
                 assert "--tier all" in command
 
 

@@ -33,6 +33,7 @@ def test_every_mutant_applies():
 
 
 @pytest.mark.alone
+@pytest.mark.repeat
 @pytest.mark.timeout(600)
 def test_sampled_mutants_fail_exactly_the_listed_properties():
     """Every twentieth mutant (a deliberate engine fault) is run against the contract properties

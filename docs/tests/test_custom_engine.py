@@ -36,6 +36,7 @@ def excerpts():
     ]
 
 
+@pytest.mark.repeat  # CI runs the conformance suite on three engines already.
 @pytest.mark.timeout(600)
 def test_following_the_guide_builds_a_conforming_engine(tmp_path):
     """Following the guide to writing an engine, step by step, produces an engine that passes the

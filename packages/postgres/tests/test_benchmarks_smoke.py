@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.repeat]
 
 # These unpack and compile release 0.8, which is slow.
 AGAINST_0_8 = {"django-enqueue", "epochs", "start-up", "steps"}
@@ -24,9 +24,7 @@ def _workloads(engine):
 
 
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize(
-    "part", ["own", *(pytest.param(p, marks=pytest.mark.repeat) for p in ("shared", "against_0_8"))]
-)
+@pytest.mark.parametrize("part", ["own", "shared", "against_0_8"])
 def test_benchmark_workloads_report_measurements_in_a_tiny_run(
     tmp_path, server_url, monkeypatch, part
 ):
