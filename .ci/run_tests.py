@@ -21,6 +21,7 @@ from total import RESULTS
 from wheelhouse import ROOT
 
 TIERS = {"quick": "not slow and not repeat", "all": "not repeat", "release": "repeat"}
+PLUGINS = ("frozen_heap", "preloaded", "progress", "repeat_cases", "resume")
 NONE_SELECTED = 5
 MOST_RETRIES = 3
 # Folders of tests that run only when they are named.
@@ -117,7 +118,7 @@ def main() -> int:
             *(sys.executable, "-m", "pytest", "-q", "-m", marks),
             *(f"-n{processes}", "--dist=worksteal"),
             *("-o", f"pythonpath={ROOT / '.ci'}"),
-            *("-p", "frozen_heap", "-p", "progress", "-p", "repeat_cases", "-p", "resume"),
+            *(word for plugin in PLUGINS for word in ("-p", plugin)),
             f"--config-file={ROOT / 'pyproject.toml'}",
             f"--rootdir={ROOT}",
             *tests,

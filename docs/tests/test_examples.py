@@ -73,6 +73,7 @@ def commands():
     ]
 
 
+@pytest.mark.preloaded
 @pytest.mark.parametrize(("page", "blocks"), examples())
 def test_example_runs_cleanly(page, blocks, tmp_path, request):
     """Each Python example in the documentation runs without errors, warnings or leaked

@@ -14,7 +14,7 @@ from guarantees.journal import Journal
 from guarantees.table import PAGE
 from test_examples import fences
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("django", "celery")]
 
 SOURCE = "\n".join(
     line

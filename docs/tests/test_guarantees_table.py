@@ -17,7 +17,7 @@ from guarantees.verdicts import observe
 
 from wheelhouse import ROOT
 
-pytestmark = pytest.mark.timeout(300)
+pytestmark = [pytest.mark.timeout(300), pytest.mark.preloaded("django", "celery")]
 
 TEXT = PAGE.read_text(encoding="utf-8")
 SCENES = [

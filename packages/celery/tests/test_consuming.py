@@ -17,6 +17,8 @@ from alkstore_celery._database import values
 from alkstore_celery._leases import REQUEUED
 from alkstore_core.extensions import Deaths
 
+pytestmark = pytest.mark.preloaded("celery")
+
 CELERY = Queue("celery", no_declare=True)
 slow = pytest.mark.slow
 

@@ -6,7 +6,7 @@ import time
 import pytest
 from celery_rig import PATIENCE, start, until
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("celery")]
 
 
 def ignored(rig):

@@ -7,7 +7,7 @@ from celery_rig import start, until
 
 from alkstore_core.sync import SyncFleet
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("celery")]
 
 
 def test_failing_and_hung_tasks_are_reported_until_they_recover(shop, command, monkeypatch):

@@ -8,7 +8,7 @@ from celery_rig import PATIENCE, until
 
 from alkstore_celery import DeadMessageError
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("celery")]
 
 each_pool = pytest.mark.parametrize("pool", ["prefork", "threads"])
 

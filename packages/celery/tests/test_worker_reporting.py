@@ -11,7 +11,7 @@ from alkstore_core._state.started import read_started
 from alkstore_core._store.records import Records
 from alkstore_core.sync import SyncFleet
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("celery")]
 
 
 def running(rig):

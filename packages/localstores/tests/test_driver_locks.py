@@ -15,7 +15,7 @@ from alkstore_localstores._storage.guard import Guard, _lock, is_live, is_locked
 from alkstore_localstores._storage.holders import refuse_live
 
 # File locking does not depend on the Python version.
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("localstores")]
 
 DRIVERS = ("sqlite3", "turso")
 INSERT = "INSERT INTO kv VALUES (?, CAST('v' AS BLOB), NULL, 'v')"

@@ -12,6 +12,8 @@ from conftest import Refused
 from alkstore_localstores import LocalKv, LocalStoreError
 from alkstore_localstores._storage import files
 
+pytestmark = pytest.mark.preloaded("localstores")
+
 
 @pytest.mark.parametrize("how", ["delete", "replace"])
 async def test_a_deleted_or_replaced_file_is_an_error(tmp_path, driver, how):

@@ -13,7 +13,7 @@ from alkstore_localstores._storage.files import StoreFile
 from alkstore_localstores._storage.formats import KV, QUEUE
 
 # File locking does not depend on the Python version.
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("localstores")]
 
 INSERT = "INSERT INTO kv (key, value, expires_at, version) VALUES (?, CAST(? AS BLOB), NULL, 'v')"
 SEND = (

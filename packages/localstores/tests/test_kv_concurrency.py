@@ -10,6 +10,8 @@ import pytest
 from alkstore_localstores import LocalKv
 from alkstore_localstores._storage import probe
 
+pytestmark = pytest.mark.preloaded("localstores")
+
 
 async def test_one_of_many_conditional_writes_succeeds(tmp_path, driver):
     """Twenty `LocalKv` objects on one file make the same conditional write to one key at once.

@@ -18,7 +18,7 @@ CONSUMERS = 8
 ROUNDS = 6
 LEASE = 30_000
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("localstores")]
 
 
 class Ledger:

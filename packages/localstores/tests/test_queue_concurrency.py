@@ -10,7 +10,7 @@ from alkstore_localstores._queue.local import LocalQueue
 from alkstore_localstores.owner._admin import ask
 
 # File locking does not depend on the Python version.
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("localstores")]
 
 PROCESSES = 6
 MESSAGES = 300

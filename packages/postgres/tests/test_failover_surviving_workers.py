@@ -17,7 +17,7 @@ from types import SimpleNamespace
 import pytest
 from failovers import Failover, query, wait_until_empty
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(600), pytest.mark.preloaded]
 
 PROCS = Path(__file__).parent / "procs"
 JOBS = "alkstore.__alkstore_jobs"

@@ -15,7 +15,7 @@ import pytest
 from alkstore_core._store.requests import SCHEDULES as SCHEDULES_TOPIC
 from alkstore_postgres._notify.channels import channel_of
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
 _log = logging.getLogger(__name__)
 

@@ -17,7 +17,7 @@ from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.worker import Consumer
 from alkstore_postgres import PostgresStore
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
 EXPIRE = "UPDATE alkstore.__alkstore_locks SET expires_at = 0"
 JOBS = "SELECT count(*) FROM alkstore.__alkstore_jobs"

@@ -9,6 +9,8 @@ import pytest
 
 from alkstore_sqlite import SqliteStore
 
+pytestmark = pytest.mark.preloaded
+
 PRODUCERS = 4
 WORKERS = 6
 TIMEOUT_S = 900 if os.environ.get("ALKSTORE_TEST_FULL") else 240

@@ -10,6 +10,8 @@ import pytest
 from alkstore_core import ManualClock
 from alkstore_sqlite import SqliteStore
 
+pytestmark = pytest.mark.preloaded
+
 
 async def pages(read, position):
     """Return all the results of a paged read."""

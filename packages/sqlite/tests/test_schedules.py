@@ -9,6 +9,8 @@ import pytest
 from alkstore_core import StopToken
 from alkstore_sqlite import SqliteStore
 
+pytestmark = pytest.mark.preloaded
+
 LEADERSHIP = "__alkstore_scheduler"
 
 

@@ -11,6 +11,8 @@ import pytest
 from alkstore_core import Closed, DatabaseError
 from alkstore_sqlite import SqliteStore
 
+pytestmark = pytest.mark.preloaded
+
 
 def contents(path) -> bytes:
     """Read a file in another process, because closing it here would drop SQLite's locks."""

@@ -11,6 +11,8 @@ from sqlalchemy import text
 from alkstore_core import DatabaseError
 from alkstore_sqlite import SqliteStore
 
+pytestmark = pytest.mark.preloaded
+
 HANDLES = ["begin_tx", "begin_tx_block"]
 BLOCKS = ["with_tx", "transaction"]
 JOINED = ["AsyncSession", "AsyncConnection", "Session", "Connection"]

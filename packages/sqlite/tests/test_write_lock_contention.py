@@ -9,7 +9,7 @@ import pytest_asyncio
 from alkstore_core import DatabaseError, EnqueueOpts
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
 
 HAVE_TWIN = {

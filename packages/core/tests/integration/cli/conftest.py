@@ -5,7 +5,6 @@ import fcntl
 import json
 import os
 import pty
-import signal
 import struct
 import subprocess
 import sys
@@ -19,7 +18,8 @@ from alkstore_core.sync import SyncStore
 from alkstore_sqlite import SqliteStore
 
 MAIN = "from alkstore_core.cli import main; main()"
-COMMAND = [sys.executable, "-c", MAIN]
+# Background jobs and CI runners inherit SIGINT as ignored.
+HEED_INTERRUPTS = "import signal; signal.signal(signal.SIGINT, signal.default_int_handler); "
 
 
 @pytest.fixture
@@ -77,11 +77,6 @@ def enqueue(path):
     return run
 
 
-def heed_interrupts():
-    """Restore the default for SIGINT, which background jobs and CI runners inherit as ignored."""
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
-
-
 @pytest.fixture
 def start(path, tmp_path, compiled):
     """Return a function that starts the command in a new process."""
@@ -94,8 +89,7 @@ def start(path, tmp_path, compiled):
 
     def start(*arguments, **options):
         process = subprocess.Popen(
-            [*COMMAND, *map(str, arguments)],
-            preexec_fn=heed_interrupts,  # noqa: PLW1509 - one call, before exec
+            [sys.executable, "-c", HEED_INTERRUPTS + MAIN, *map(str, arguments)],
             stdout=options.pop("stdout", subprocess.PIPE),
             stderr=options.pop("stderr", subprocess.PIPE),
             env=environment,

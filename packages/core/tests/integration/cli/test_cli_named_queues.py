@@ -8,7 +8,7 @@ import pytest
 
 from alkstore_core import App
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
 QUEUES = [f"q{number}" for number in range(1, 13)]
 MODULE = f"""

@@ -2,7 +2,7 @@
 
 import pytest
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("blocking_calls")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("blocking_calls"), pytest.mark.preloaded]
 
 APP = """
 from alkstore_core.worker import App

@@ -7,7 +7,12 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.oldest,
+    pytest.mark.usefixtures("blocking_calls"),
+    pytest.mark.preloaded,
+]
 
 APP = """
 from alkstore_core.worker import App

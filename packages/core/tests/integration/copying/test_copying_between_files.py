@@ -9,7 +9,7 @@ import pytest
 from alkstore_core import CopyRefused, EnqueueOpts, QueueOpts, copy_store
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
-pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls"), pytest.mark.preloaded]
 
 KILLS = 10
 

@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from psycopg.conninfo import conninfo_to_dict
 
+pytestmark = pytest.mark.preloaded("django")
+
 HERE = Path(__file__).parent
 PATHS = (HERE / "django_project", HERE.parent, HERE.parents[3] / "postgres/tests")
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from psycopg.conninfo import conninfo_to_dict
 
-pytestmark = [pytest.mark.slow, pytest.mark.repeat_on("sqlite")]
+pytestmark = [pytest.mark.slow, pytest.mark.repeat_on("sqlite"), pytest.mark.preloaded("django")]
 
 
 @pytest.mark.slow

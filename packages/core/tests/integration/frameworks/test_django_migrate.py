@@ -11,7 +11,7 @@ from psycopg.conninfo import conninfo_to_dict
 from alkstore_postgres.migrations import head, scripts
 from alkstore_sqlite._schema import REVISION
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("django")]
 
 DEPLOY = """
 import io, json, sys

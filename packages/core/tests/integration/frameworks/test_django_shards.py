@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from psycopg.conninfo import conninfo_to_dict
 
-pytestmark = [pytest.mark.slow, pytest.mark.repeat_on("sqlite")]
+pytestmark = [pytest.mark.slow, pytest.mark.repeat_on("sqlite"), pytest.mark.preloaded("django")]
 
 HERE = Path(__file__).parent
 PATHS = (HERE / "django_project", HERE.parent, HERE.parents[3] / "postgres/tests")

@@ -11,7 +11,12 @@ import pytest
 from process_fleet import FULL, fleet, pooled_at_full_size, url  # noqa: F401 - fixtures
 from waiting import until
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800 if FULL else 180), pytest.mark.pooler]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.timeout(1800 if FULL else 180),
+    pytest.mark.pooler,
+    pytest.mark.preloaded,
+]
 PROCS = Path(__file__).parents[1] / "procs"
 
 

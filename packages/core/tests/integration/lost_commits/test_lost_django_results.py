@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("django")]
 
 SCRIPT = Path(__file__).parent.parent / "procs" / "django_bank.py"
 

@@ -18,7 +18,7 @@ from alkstore_core import DatabaseError
 from alkstore_core.worker import App, current_job
 from alkstore_core.worker._loop.jobs import pool
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
 NAMES = (None, "eu", "us")
 

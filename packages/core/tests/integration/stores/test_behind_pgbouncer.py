@@ -24,7 +24,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, TaskCancelled, current_job
 
-pytestmark = [pytest.mark.slow, pytest.mark.drivers]
+pytestmark = [pytest.mark.slow, pytest.mark.drivers, pytest.mark.preloaded("django")]
 
 TOKEN = "a-token-of-sixteen-characters"
 

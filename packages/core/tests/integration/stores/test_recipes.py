@@ -7,7 +7,7 @@ import pytest
 
 from alkstore_core import QueueOpts
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
 TABLES = """
 CREATE TABLE arrived (name TEXT);

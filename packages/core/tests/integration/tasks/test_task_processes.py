@@ -22,7 +22,7 @@ FULL = bool(os.environ.get("ALKSTORE_TEST_FULL"))
 # How much of a limit the workers must use. Start-up weighs more in a short run.
 UTILIZATION = 0.9 if FULL else 0.6
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800 if FULL else 120)]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800 if FULL else 120), pytest.mark.preloaded]
 
 
 class _Fleet:

@@ -11,7 +11,7 @@ from sqlalchemy import text
 from alkstore_core import open_store
 from alkstore_core.fleet import Fleet
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("blocking_calls")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("blocking_calls"), pytest.mark.preloaded]
 
 LEASE_S = 3
 WAIT_S = 60

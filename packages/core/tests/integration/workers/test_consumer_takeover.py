@@ -8,7 +8,7 @@ import pytest
 
 from alkstore_sqlite import SqliteStore
 
-pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls"), pytest.mark.preloaded]
 
 # Allow for the lease, the standby's next poll, whole-second timestamps and a busy machine.
 TAKEOVER_S = 3 + 1 + 1 + 15

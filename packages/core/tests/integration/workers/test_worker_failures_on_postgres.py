@@ -20,7 +20,7 @@ from alkstore_core.sql import SqlTxHandle
 from alkstore_core.worker import Consumer, Worker
 from alkstore_postgres import PostgresOpts, PostgresStore
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
 FULL = bool(os.environ.get("ALKSTORE_TEST_FULL"))
 JOBS, ENDINGS = (8_000, 40) if FULL else (400, 4)

@@ -15,7 +15,7 @@ from alkstore_core import QueueOpts
 from alkstore_core.worker import Worker
 from alkstore_sqlite import SqliteStore
 
-pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls"), pytest.mark.preloaded]
 
 VISIBILITY_S = 5
 # Allow for whole-second timestamps, the queue's poll once a second, and a busy machine.

@@ -11,7 +11,7 @@ from alkstore_core import open_store
 from alkstore_core.prometheus import metrics_text
 from alkstore_core.worker import App
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
 ORDERS = 100
 

@@ -14,7 +14,12 @@ from sqlalchemy import text
 
 from alkstore_core import DatabaseError
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800 if FULL else 180), pytest.mark.pooler]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.timeout(1800 if FULL else 180),
+    pytest.mark.pooler,
+    pytest.mark.preloaded,
+]
 
 
 @pytest.mark.repeat_on("postgres")
