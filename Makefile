@@ -46,12 +46,12 @@ $(error tox does not work in a directory with a space in its path, and this is "
 endif
 endif
 
-# The tox environments of `make test-all`. The long ones come first, ordered so that one which waits
-# a lot or has a single process runs beside one which computes. `lowest` and `newest` both run
-# core's own tests, so `core` is left out.
-ALL = lint integration conformance-postgres docs-examples lowest browser \
-    compat celery postgres newest conformance-sqlite localstores django6 sqlite workspace \
-    contract-suite-quick tasks-py314 mem-py313 mem types docs types-public alone
+# The tox environments of `make test-all`. `integration` takes longest and keeps the processors busy,
+# so those that wait a lot come next, and run beside it. `lowest` and `newest` both run core's own
+# tests, so `core` is left out.
+ALL = lint integration celery browser postgres compat docs-examples localstores sqlite lowest \
+    conformance-postgres newest django6 conformance-sqlite workspace types types-public \
+    tasks-py314 mem mem-py313 contract-suite-quick docs alone
 # The parts of `make test-release`: each suite's repeats, and the runs that no other tier has.
 REPEATS = integration compat contract-suite docs-examples celery postgres localstores sqlite core \
     mem browser workspace django6-repeats alone

@@ -2,10 +2,13 @@
 replaces the clocks.
 """
 
+import importlib
+import inspect
 import os
 import re
 import subprocess
 import sys
+import textwrap
 from pathlib import Path
 
 import pytest
@@ -93,6 +96,17 @@ def test_generated_scenarios_keep_the_documented_guarantees(engine, seed, count,
     assert f"{count} of {count}" in simulate(*arguments, ALKSTORE_TEST_POSTGRES=server)
 
 
+@pytest.mark.parametrize(
+    "module",
+    ["consumers.planted", "conversations.planted", "planted_attempts", "planted_failovers"],
+)
+def test_planted_bugs_fit_the_source(module):
+    """Each planted bug replaces text that its function still has. The release tests plant them."""
+    for *_, function, old, _ in importlib.import_module(f"simulator.{module}").BUGS:
+        assert old in textwrap.dedent(inspect.getsource(function)), function
+
+
+@pytest.mark.repeat
 @pytest.mark.timeout(600)
 def test_planted_bugs_are_caught():
     """Bugs are planted that lose, repeat or reorder messages, show an older value, miss a job in a
@@ -103,6 +117,7 @@ def test_planted_bugs_are_caught():
     assert simulate(module="simulator.conversations.planted").count("catches the bug") == 34
 
 
+@pytest.mark.repeat
 @pytest.mark.timeout(600)
 def test_planted_attempt_bugs_are_caught():
     """Bugs are planted that start a job with `at_most_once` twice or kill it unstarted, let a death
@@ -176,6 +191,7 @@ def test_failover_without_a_loss_repeats_nothing(kind, scale):
     simulate("--restarts", *kind.split(), *seeds, "--no-shrink")
 
 
+@pytest.mark.repeat
 @pytest.mark.timeout(600)
 def test_planted_failover_bugs_are_caught():
     """Bugs are planted that skip the check for lost commits, repeat a job after a harmless restart,
