@@ -112,6 +112,8 @@ def fork(options: Mapping[str, Any], frameworks: tuple[str, ...]) -> int | None:
         return None
     command = [os.fsdecode(word) for word in options["args"]]
     environment = dict(os.environ if options["env"] is None else options["env"])
+    if "worker" in command:  # As in `lazy_gc.py`, which sees only the server's command.
+        environment.pop("TESTS_LAZY_GC", None)
     directory = Path(options["cwd"] or ".").absolute()
     folders = [directory / p for p in str(environment.get("PYTHONPATH", "")).split(":") if p]
     given = options["p2cread"], options["c2pwrite"], options["errwrite"]

@@ -28,7 +28,7 @@ from wheelhouse import ROOT
 
 RECORDS = ROOT / ".tox/.release"
 OUTCOMES = ("passed", "failed", "skipped")
-ROW = "{:18} {:10} {:>7} {:>7} {:>8} {:>5} {:>8}"
+ROW = "{:20} {:10} {:>7} {:>7} {:>8} {:>5} {:>8}"
 
 
 @dataclass
@@ -156,7 +156,7 @@ def main(arguments: list[str]) -> int:
             print("The source has changed during this run, so its results were discarded.")
             return 1
         records.add_run(time.monotonic() - began)
-    print_table(records, list(dict.fromkeys([*options.parts.split(","), *selected])))
+    print_table(records, options.parts.split(","))
     print(f"To run the passed tests again, delete {records.folder.relative_to(ROOT)}")
     results = {records.part(name).result for name in selected}
     return 0 if status == 0 and results <= {"passed", "left out"} else 1

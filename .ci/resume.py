@@ -24,6 +24,20 @@ def read_log(path: Path) -> dict[str, list[str]]:
     return outcomes
 
 
+def log_of(run: str) -> Path | None:
+    """Return the log of a pytest run in this tox environment, if results are being recorded."""
+    folder = os.environ.get(VARIABLE)
+    return Path(folder, os.environ["TOX_ENV_NAME"], f"{run}.log") if folder else None
+
+
+def forget_passes(run: str) -> None:
+    """Make all tests of a pytest run run again."""
+    if (log := log_of(run)) and log.exists():
+        lines = log.read_text(encoding="utf-8").splitlines(keepends=True)
+        kept = (line for line in lines if not line.startswith("passed "))
+        log.write_text("".join(kept), encoding="utf-8")
+
+
 class Recorder:
     """Appends the outcomes of one pytest run to its log."""
 
@@ -47,11 +61,11 @@ class Recorder:
 
 def pytest_configure(config: pytest.Config) -> None:
     """Read the log, and start to record. A worker of xdist gets the list from its controller."""
+    log = log_of(Path(config.option.xmlpath or "").stem)
     # Tests that run pytest themselves must not write to these records.
-    folder = os.environ.pop(VARIABLE, None)
+    os.environ.pop(VARIABLE, None)
     config.stash[PASSED] = set(getattr(config, "workerinput", {}).get("passed", ()))
-    if folder:
-        log = Path(folder, os.environ["TOX_ENV_NAME"], f"{Path(config.option.xmlpath).stem}.log")
+    if log:
         log.parent.mkdir(exist_ok=True)
         log.touch()
         config.stash[PASSED] = {

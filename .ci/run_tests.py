@@ -17,6 +17,7 @@ import sys
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
+import resume
 from total import RESULTS
 from wheelhouse import ROOT
 
@@ -77,7 +78,12 @@ def run(command: list[str | Path], name: str) -> int:
     for stale in (first, retry):
         stale.unlink(missing_ok=True)
     status = subprocess.call([*command, "--cache-clear", f"--junitxml={first}"])
-    if status != 1 or os.environ.get("ALKSTORE_TEST_RETRY") == "off" or not first.exists():
+    if status != 1 or not first.exists():
+        return status
+    if cases(first, "error") or not cases(first, "failure"):
+        # A shared fixture or the final check for leaks has failed. Any test may be the cause.
+        resume.forget_passes(name)
+    if os.environ.get("ALKSTORE_TEST_RETRY") == "off":
         return status
     failed = cases(first, "failure") | cases(first, "error")
     if not 0 < len(failed) <= MOST_RETRIES:

@@ -78,6 +78,15 @@ def test_a_forked_process_can_be_stopped_and_killed():
     assert -signal.SIGKILL == process.wait()
 
 
+def test_a_worker_collects_garbage_as_usual():
+    """`lazy_gc.py` must leave a worker alone, although it runs in the server."""
+    code = "import os; print(b'TESTS_LAZY_GC' in open('/proc/self/environ', 'rb').read())"
+    command, environment = [sys.executable, "-c", code], os.environ | {"TESTS_LAZY_GC": "1"}
+    with preloaded.forking(()):
+        assert b"True\n" == subprocess.check_output(command, env=environment)
+        assert b"False\n" == subprocess.check_output([*command, "worker"], env=environment)
+
+
 def test_other_orphans_are_not_adopted():
     """After a fork, the child of a process that has exited does not become the test's child."""
     assert is_forked()

@@ -17,7 +17,9 @@ import total  # noqa: E402
 pytestmark = pytest.mark.slow
 
 CASES = """
-import os, pathlib, signal, pytest
+import gc, os, pathlib, signal, pytest
+
+gc.disable()
 
 @pytest.fixture
 def faults(request):
@@ -35,20 +37,23 @@ def test_case(name, faults):
         pytest.skip("no program")
     if "kill" in faults:
         os.kill(os.getpid(), signal.SIGKILL)
+    if "leak" in faults:
+        cycle = [open("runs")]
+        cycle.append(cycle)
     if "edit" in faults:
         pathlib.Path("src/code.py").write_text("edited")
 """
 # Writes the result file as tox does. The part `suite` runs pytest, and any other a command.
 TOX = """
-import json, os, subprocess, sys
+import json, os, pathlib, sys, run_tests
 
 report = {}
 for name in sys.argv[-1].split(","):
     command = {"run_id": "commands[0]", "elapsed": 30, "output": "", "err": "", "retcode": 0}
     if name == "suite":
-        options = ["-p", "xdist", "-p", "resume", sys.argv[1], "--junitxml=results/suite.xml"]
-        environment = os.environ | {"TOX_ENV_NAME": name}
-        status = subprocess.call([sys.executable, "-m", "pytest", *options], env=environment)
+        os.environ["TOX_ENV_NAME"], run_tests.RESULTS = name, pathlib.Path("results").absolute()
+        options = ["-p", "xdist", "-p", "resume", "-W", "error", sys.argv[1]]
+        status = run_tests.run([sys.executable, "-m", "pytest", *options], name)
         command |= {"command": ["python", "run_tests.py"], "retcode": status}
         if status < 0:
             sys.exit(1)
@@ -70,6 +75,7 @@ def run(tmp_path, monkeypatch, capsys):
     """Return a function that runs parts, and returns the status, what ran and the table's rows."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PYTHONPATH", str(SCRIPTS))
+    monkeypatch.setenv("ALKSTORE_TEST_RETRY", "off")
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     monkeypatch.setattr(release_tests, "ROOT", tmp_path)
     monkeypatch.setattr(release_tests, "RECORDS", tmp_path / "records")
@@ -85,7 +91,8 @@ def run(tmp_path, monkeypatch, capsys):
         monkeypatch.setenv("FAULTS", faults)
         Path("runs").write_text("")
         for stale in Path("results").iterdir():
-            stale.unlink()
+            if stale.is_file():
+                stale.unlink()
         options = ["--parts", "suite,other", "--run", parts]
         status = release_tests.main([*options, "--", sys.executable, "-c", TOX, processes])
         run.output = capsys.readouterr().out
@@ -106,10 +113,17 @@ def test_parts_add_up_over_several_runs(run):
     assert "\n    7 mutants\nAll " in run.output
 
 
-@pytest.mark.parametrize(("fault", "processes"), [("fail", "-n2"), ("teardown", "-n0")])
-def test_only_failed_and_skipped_tests_run_again(run, fault, processes):
-    """A test that fails, also in its teardown, runs again. If it then passes, it is named."""
-    assert (1, "abc") == run("suite", f"{fault} a,skip b", processes)
+@pytest.mark.parametrize("fault", ["teardown", "leak"])
+def test_a_failure_outside_a_test_repeats_all_tests(run, fault):
+    """A fixture's teardown, or the final check for leaks, may fail because of any test."""
+    assert (1, "abc") == run("suite", f"{fault} a")
+    assert (1, "abc") == run("suite", f"{fault} a")
+
+
+@pytest.mark.parametrize("processes", ["-n0", "-n2"])
+def test_only_failed_and_skipped_tests_run_again(run, processes):
+    """A test that has failed runs again. If it then passes, it is named."""
+    assert (1, "abc") == run("suite", "fail a,skip b", processes)
     assert "FAILED 1 1 1 1" == run.rows["suite"]
     assert "FLAKY" not in run.output
     assert (0, "ab") == run("suite", "", processes)

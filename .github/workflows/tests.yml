@@ -130,13 +130,18 @@ jobs:
   repeats:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        # Only the nightly run and a release pass inputs.
+        python: ${{ fromJSON(inputs.retry && '["3.11", "3.12", "3.13", "3.14", "3.15"]' || '["3.12"]') }}
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.12"
+          python-version: ${{ matrix.python }}
       - run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - run: make test-release LEGS=repeats
 

@@ -17,8 +17,6 @@ from alkstore_celery import Backend, _backlog, _outages, using
 from alkstore_celery._database import Database
 from alkstore_core import DatabaseError
 
-pytestmark = pytest.mark.preloaded("celery")
-
 # Only the first loop that meets an outage logs a warning. The others log at DEBUG.
 DEBUG_LOG = ("--loglevel=debug", "--logfile=worker.log")
 

@@ -7,12 +7,7 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.oldest,
-    pytest.mark.usefixtures("blocking_calls"),
-    pytest.mark.preloaded,
-]
+pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 APP = """
 from alkstore_core.worker import App

@@ -15,8 +15,6 @@ import pytest
 from alkstore_core.fleet import Fleet
 from alkstore_core.web import status_app
 
-pytestmark = pytest.mark.preloaded
-
 
 async def test_form_from_one_status_page_instance_is_accepted_by_another(store):
     """Two instances of the status page serve one database, as behind a load balancer. A browser

@@ -15,7 +15,7 @@ from alkstore_core import QueueOpts
 from alkstore_core.worker import Worker
 from alkstore_sqlite import SqliteStore
 
-pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls"), pytest.mark.preloaded]
+pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 VISIBILITY_S = 5
 # Allow for whole-second timestamps, the queue's poll once a second, and a busy machine.
@@ -106,6 +106,7 @@ async def emptied(store, within):
 
 @pytest.mark.slow
 @pytest.mark.timeout(300)
+@pytest.mark.preloaded
 async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integrity, scaled):
     """Busy worker processes are repeatedly sent SIGKILL, and replaced. Every job is still
     completed, and is never handled by two workers at once. The jobs of a killed worker start again
