@@ -145,10 +145,9 @@ def main(arguments: list[str]) -> int:
     options = parser.parse_args(arguments)
     selected, source = options.run.split(","), fingerprint()
     records = Records(RECORDS / source)
-    status = 0
     if pending := [name for name in selected if records.part(name).result != "passed"]:
         command, began = [*options.command, "-e", ",".join(pending)], time.monotonic()
-        status = progress.run(command, os.environ | {resume.VARIABLE: str(records.folder)})
+        progress.run(command, os.environ | {resume.VARIABLE: str(records.folder)})
         total.print_slowest()
         total.print_failures(total.environments())
         if fingerprint() != source:
@@ -159,7 +158,7 @@ def main(arguments: list[str]) -> int:
     print_table(records, options.parts.split(","))
     print(f"To run the passed tests again, delete {records.folder.relative_to(ROOT)}")
     results = {records.part(name).result for name in selected}
-    return 0 if status == 0 and results <= {"passed", "left out"} else 1
+    return 0 if results <= {"passed", "left out"} else 1
 
 
 if __name__ == "__main__":

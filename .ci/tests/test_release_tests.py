@@ -33,6 +33,7 @@ def faults(request):
 @pytest.mark.parametrize("name", "abc")
 def test_case(name, faults):
     assert "fail" not in faults
+    assert "ALKSTORE_TEST_RECORDS" not in os.environ
     if "skip" in faults:
         pytest.skip("no program")
     if "kill" in faults:
@@ -47,7 +48,7 @@ def test_case(name, faults):
 TOX = """
 import json, os, pathlib, sys, run_tests
 
-report = {}
+report, is_skipped = {}, "no python" in os.environ["FAULTS"]
 for name in sys.argv[-1].split(","):
     command = {"run_id": "commands[0]", "elapsed": 30, "output": "", "err": "", "retcode": 0}
     if name == "suite":
@@ -63,7 +64,7 @@ for name in sys.argv[-1].split(","):
         command |= {"command": ["python", "matrix.py"], "output": "first\\n7 mutants\\n"}
     report[name] = {"test": [command]}
     if "interrupt" not in os.environ["FAULTS"]:
-        report[name]["result"] = {"success": not command["retcode"], "skipped": False}
+        report[name]["result"] = {"success": not command["retcode"], "skipped": is_skipped}
 with open("results/tox.json", "w") as file:
     json.dump({"testenvs": report}, file)
 sys.exit(any(each["test"][0]["retcode"] for each in report.values()))
@@ -113,11 +114,24 @@ def test_parts_add_up_over_several_runs(run):
     assert "\n    7 mutants\nAll " in run.output
 
 
-@pytest.mark.parametrize("fault", ["teardown", "leak"])
-def test_a_failure_outside_a_test_repeats_all_tests(run, fault):
+@pytest.mark.parametrize("faults", ["teardown a,fail b", "leak a"])
+def test_a_failure_outside_a_test_repeats_all_tests(run, faults):
     """A fixture's teardown, or the final check for leaks, may fail because of any test."""
-    assert (1, "abc") == run("suite", f"{fault} a")
-    assert (1, "abc") == run("suite", f"{fault} a")
+    assert (1, "abc") == run("suite", faults)
+    assert (1, "abc") == run("suite", faults)
+
+
+def test_a_suite_that_has_lost_its_tests_fails(run):
+    """Having no test to run is a success only if some have passed before."""
+    Path("test_cases.py").write_text("")
+    assert (1, "") == run("suite")
+
+
+def test_a_part_without_its_interpreter_has_not_passed(run):
+    """A skipped environment is no failure, but the table does not count it."""
+    run("other", "no python")
+    assert ("left out 1", "0 of 2 0 0 0") == (run.rows["other"], run.rows["All"])
+    assert (0, "!") == run("other")
 
 
 @pytest.mark.parametrize("processes", ["-n0", "-n2"])
@@ -148,8 +162,8 @@ def test_an_interrupted_part_passes_when_no_test_is_left(run, processes):
 
 def test_what_was_left_out_stays_in_the_summary(run):
     """A later run still says which tests a passed part has skipped, and why."""
-    run(faults="skip a")
-    assert (0, "") == run()
+    run("suite", "skip a")
+    assert (0, "!") == run()
     assert "Left out: no program (1 tests)" in run.output
 
 
