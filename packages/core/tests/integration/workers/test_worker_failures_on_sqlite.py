@@ -171,7 +171,9 @@ async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled)
             assert 0 == stats.processing
             assert [] == [job.id for job in left if job.attempts]
             assert [] == crew.records.overlaps()
-        await crew("last")
+        # At full size, one worker would need about two minutes for the jobs that are left.
+        for number in range(scaled(1, 4)):
+            await crew(f"last-{number}")
         await emptied(store, within=120)
         assert 0 == (await queue.stats()).dead
         assert rounds * 300 == len(crew.records.of_job)
