@@ -160,8 +160,8 @@ class PublishingChannel(virtual.Channel):
             self.bindings.add(binding._replace(routing_key="", queue=None))
         if name not in self.subscriptions.get(queue, ()):
             stream = broadcasts.stream_name(name, self.options)
-            last = self.database.call(lambda store: store.stream(stream).bounds()).last
-            self.subscriptions.setdefault(queue, {})[name] = broadcasts.Subscription(stream, last)
+            end = self.database.call(lambda store: store.stream(stream).end())
+            self.subscriptions.setdefault(queue, {})[name] = broadcasts.Subscription(stream, end)
         self.subscriptions[queue][name].bindings.add(binding)
 
     def queue_unbind(

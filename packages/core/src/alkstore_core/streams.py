@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, final
 from alkstore_core._runtime.checkpoint import Checkpoint
 from alkstore_core._runtime.receiver import Receiver
 from alkstore_core._store import requests
-from alkstore_core._store.trims import TrimCheck, record_trim
+from alkstore_core._store.trims import TrimCheck, last_offset, record_trim
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64
@@ -165,8 +165,19 @@ class StreamHandle:
         return await self._runtime.session().list_consumers(self._name)
 
     async def bounds(self) -> StreamBounds:
-        """Return the first and last stored offsets and the number of events."""
+        """Return the first and last stored offsets and the number of events.
+
+        Do not start a reader at `last`, because a lower offset may still commit. Use `end`.
+        """
         return await self._runtime.session().bounds(self._name)
+
+    async def end(self) -> int:
+        """Return the offset after which a new reader gets every event that commits from now on.
+
+        It is the offset of the last event that can be read, or 0 if there is none.
+        """
+        session = self._runtime.session()
+        return await last_offset(session, self._name, 0, (await session.bounds(self._name)).last)
 
 
 @final

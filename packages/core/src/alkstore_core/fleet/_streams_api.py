@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Literal
 from attrs import frozen
 
 from alkstore_core._state.consumer_details import read_details, read_locks
-from alkstore_core._store.trims import last_offset
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess
 from alkstore_core.fleet._actions import consumers as actions
@@ -227,7 +226,7 @@ class FleetStreams(FleetAccess):
         if to == "start":
             return 0
         if to == "end":
-            return await self._end(stream)
+            return await self._store.stream(stream).end()
         if isinstance(to, datetime):
             return await self._offset_before(stream, unix_time("to", to, round_up=False))
         if not isinstance(to, int) or isinstance(to, bool) or to < 0:
@@ -238,15 +237,10 @@ class FleetStreams(FleetAccess):
             raise InvalidArgument(f"offset {to} is past the end of stream {stream!r}, at {last}")
         return to
 
-    async def _end(self, stream: str) -> int:
-        """Return the offset of the last event before which no other can still be committed."""
-        bounds = await self._store.stream(stream).bounds()
-        return await last_offset(self._records.reader(), stream, 0, bounds.last)
-
     async def _offset_before(self, stream: str, since: int) -> int:
         """Return an offset up to which every event is older than a Unix time."""
         # Find the end first, so that the search sees every event up to it.
-        end = await self._end(stream)
+        end = await self._store.stream(stream).end()
         first = await self._records.reader().first_offset_since(stream, max(since, 0))
         return end if first is None else min(end, first - 1)
 

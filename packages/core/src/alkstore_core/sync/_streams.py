@@ -79,5 +79,9 @@ class SyncStreamHandle:
         return self._bridge.call(self._stream.consumers)
 
     def bounds(self) -> StreamBounds:
-        """Return the first and last stored offsets and the number of events."""
+        """Return the first and last stored offsets and the count. To start a reader, use `end`."""
         return self._bridge.call(self._stream.bounds)
+
+    def end(self) -> int:
+        """Return the offset after which a new reader gets every event that commits from now on."""
+        return self._bridge.call(self._stream.end)
