@@ -286,3 +286,21 @@ def test_invalid_settings_raise_without_a_retry(url, options, message):
     """
     with pytest.raises(InvalidArgument, match=message):
         Connection(url, transport_options=options).ensure_connection()
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+def test_a_new_listener_gets_a_broadcast_that_commits_after_a_later_one(rig):
+    """A broadcast's transaction is still open, and a later broadcast has committed, when a
+    listener binds its queue. The listener gets the first one when it commits.
+    """
+    everyone = Exchange("f", "fanout")
+    queue, stream = Queue("mine", everyone, auto_delete=True), rig.store.stream("kombu:f")
+    with rig.app.connection() as sender, rig.app.connection() as listener:
+        Queue("early", everyone, auto_delete=True)(sender).declare()
+        sender.Producer().publish("slow", exchange="f")
+        (template,) = stream.read_since(0, 9)
+        with rig.store.transaction() as tx:
+            tx.publish_tx("kombu:f", json.loads(template.payload))
+            sender.Producer().publish("later", exchange="f")
+            queue(listener).declare()
+        assert ["slow", "later"] == [each.decode() for each in receive(listener, queue, 2)]

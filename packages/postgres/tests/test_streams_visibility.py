@@ -184,3 +184,22 @@ async def test_the_last_offset_is_never_ahead_of_those_issued(store, sql):
         async with store.transaction() as tx:
             await tx.connection.execute(text(draw))
     await watching
+
+
+async def test_a_reader_that_starts_at_the_end_misses_no_open_transaction(store):
+    """An open transaction has published between committed events. `end` stops before its event,
+    although `bounds` does not, so a reader that starts there gets that event after its commit.
+    """
+    stream = store.stream("s")
+    async with store.transaction() as tx:
+        first = await tx.publish_tx("s", "first")
+        await stream.publish("second")
+        assert await stream.end() == 0
+    before = (await stream.publish_many(range(5)))[-1]
+    async with store.transaction() as tx:
+        await store.stream("other").publish(1)
+        slow = await tx.publish_tx("s", "slow")
+        later = await stream.publish_many(range(5))
+        assert (await stream.end(), (await stream.bounds()).last) == (before, later[-1])
+    assert [event.offset for event in await stream.read_since(before, 9)] == [slow, *later]
+    assert first < before < await stream.end() == later[-1]

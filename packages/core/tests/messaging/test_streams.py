@@ -304,3 +304,13 @@ async def hidden_event(stream, engine):
     )
     engine.data.last["event"] = 1
     return {1: event}
+
+
+async def test_the_end_is_the_last_event_of_its_own_stream(store, stream):
+    """`end` returns 0 for a stream without events, also after a trim has emptied it."""
+    assert await stream.end() == 0
+    last = (await stream.publish_many(range(3)))[-1]
+    await store.stream("another").publish(1)
+    assert await stream.end() == last
+    await stream.trim_to(last)
+    assert await stream.end() == 0

@@ -26,6 +26,7 @@ def test_a_transaction_block_commits_on_a_clean_exit(blocking):
 
     assert blocking.queue("q").get_job(job_id)
     assert 1 == blocking.stream("s").bounds().count
+    assert blocking.stream("s").bounds().last == blocking.stream("s").end() > 0
 
 
 @pytest.mark.parametrize("kind", [ValueError, KeyboardInterrupt, SystemExit])
