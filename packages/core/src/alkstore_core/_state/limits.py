@@ -30,6 +30,7 @@ from alkstore_core._state.limit_usage import (
     stored_usage,
 )
 from alkstore_core._store.records import new_id, record, segment
+from alkstore_core.errors import DatabaseError
 from alkstore_core.support.durations import duration_problem, parse_duration
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog
@@ -349,8 +350,15 @@ class Limiter:
             # Other workers' jobs may have no slot yet, so they never get the last quarter.
             others = [ref for ref in unlisted if ref not in own]
             running.update(others[: max(limit * 3 // 4 - len(running), 0)])
-        if not await self._save(version, [*starts, reserved] if reserved else starts, running):
-            return None
+        try:
+            if not await self._save(version, [*starts, reserved] if reserved else starts, running):
+                return None
+        except DatabaseError:
+            if reserved is not None:
+                # The write may yet take effect, so confirm later that no job has used it.
+                self._used[reserved.unconfirmed] = 0
+                self._changed.ring()
+            raise
         if reserved is not None:
             self._used[reserved.unconfirmed] = 0
             self._spare, self._spare_until = reserved.jobs, monotonic_now + SPARE_S

@@ -8,7 +8,7 @@ from task_probes import LONG_CLAIM, WithProbes
 from task_rig import counts, reaches, running
 from waiting import until
 
-from alkstore_core import ManualClock, StopToken
+from alkstore_core import DatabaseError, ManualClock, StopToken
 from alkstore_core._app.activity import Activity
 from alkstore_core._state.limits import Limiter
 from alkstore_core._store.records import Records
@@ -233,3 +233,28 @@ async def test_retry_counts_against_the_rate_limit_after_its_history_is_read(sto
     monkeypatch.setattr(Limiter, "started", count)
     await asyncio.wait_for(app.run(stop=stop, signals=False), 30)
     assert events == ["read", True]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+@pytest.mark.parametrize("is_group", [False, True])
+async def test_a_reservation_whose_answer_is_lost_uses_no_start(store, monkeypatch, is_group):
+    """A rate limit allows one job a day. The write that reserves this start takes effect, but the
+    worker gets an error, as after a timeout. The job still starts without waiting for a day.
+    """
+    app, save, lost = App(store, grace=0), Limiter._save, []
+
+    async def lose_first_answer(self, *arguments):
+        if lost:
+            return await save(self, *arguments)
+        lost.append(await save(Limiter(self._records, self._limits), *arguments))
+        raise DatabaseError("timed out")
+
+    monkeypatch.setattr(Limiter, "_save", lose_first_answer)
+    task = app.task(work, name="work", **({} if is_group else {"rate_limit": "1/d"}))
+    ref = await task.using(
+        **({"group": "g", "group_rate_limit": "1/d"} if is_group else {})
+    ).enqueue()
+    async with running(app):
+        await reaches(ref, finished=True)
+    assert lost == [True]

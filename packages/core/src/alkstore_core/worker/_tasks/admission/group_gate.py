@@ -11,6 +11,7 @@ from alkstore_core._state.flows.group_options import rate_of
 from alkstore_core._state.flows.releasing import is_released, released_in
 from alkstore_core._state.limits import Limiter
 from alkstore_core._state.waits import wait_settlement
+from alkstore_core.errors import DatabaseError
 from alkstore_core.support.stored_names import ACTIVE_PREFIX
 
 if TYPE_CHECKING:
@@ -66,7 +67,12 @@ class GroupRates:
 
         async def reserve(limits: Limits, some: list[Run]) -> None:
             limiter = Limiter(self._records, limits)
-            count = await limiter.admit([run.ref for run in some])
+            try:
+                count = await limiter.admit([run.ref for run in some])
+            except DatabaseError:
+                # The reservation may yet take effect, so the next `confirm` must free it.
+                self._unconfirmed[limiter] = layout.group_of(some[0].job.headers) or ""
+                raise
             self.reserved.update(dict.fromkeys(some, limiter))
             for run in some[count:]:
                 parked[run] = _parked(run, layout.group_of(run.job.headers) or "")
