@@ -9,13 +9,15 @@ import time
 from urllib.parse import urlsplit
 
 import pytest
-from sqlalchemy import text
+from failovers import configure, query
+from sqlalchemy import select, text, true
 from waiting import BLOCKED, until
 
 from alkstore_core import ManualClock, StopToken, TxHandle
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.worker import Consumer
 from alkstore_postgres import PostgresStore
+from alkstore_postgres._ops import eviction
 
 pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
@@ -159,3 +161,40 @@ async def test_a_lock_takeover_terminates_the_old_holders_session_only_if_the_ro
                 await tx.commit()
     finally:
         await sql.execute(f"DROP ROLE {role}")
+
+
+@pytest.mark.parametrize("is_listed", [False, True])
+async def test_a_takeover_spares_a_commit_that_waits_for_its_standby(
+    own_server, caplog, monkeypatch, is_listed
+):
+    """A holder's commit waits for an absent synchronous standby, and its lock is taken over. The
+    event that it has published stays invisible until commits go through again, and its commit then
+    succeeds. That also holds if the commit began after the takeover had listed the transaction.
+    """
+    if is_listed:
+        listing = select(eviction.pg_locks.c.pid, true()).where(*eviction._is_marker_lock)
+        monkeypatch.setattr(eviction, "LEFT_OPEN", listing)
+    url = own_server.url
+    waiting = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+    async with PostgresStore(url) as store:
+        tx = await begin_under(store, await store.try_lock("l", "first", 60))
+        await tx.publish_tx("s", 1)
+        query(url, EXPIRE)
+        configure(own_server, synchronous_standby_names="absent")
+        probes = []
+
+        def commits_wait():  # The server applies the setting after a short delay.
+            if all(probe.done() for probe in probes):
+                probes.append(asyncio.create_task(store.queue("probe").enqueue(1)))
+            return query(url, waiting) == [(1,)]
+
+        await until(commits_wait)
+        commit = asyncio.create_task(tx.commit())
+        await until(lambda: query(url, waiting) == [(2,)])
+        takeover = asyncio.create_task(store.try_lock("l", "second", 60))
+        await until(lambda: commit.done() or query(url, waiting) == [(3,)])
+        visible = await store.stream("s").read_since(0, 9)
+        configure(own_server, synchronous_standby_names="")
+        await asyncio.gather(commit, takeover, *probes)
+        assert (visible, len(await store.stream("s").read_since(0, 9))) == ([], 1)
+    assert is_listed or "terminate" not in caplog.text

@@ -99,7 +99,8 @@ class Lease:
         Errors from the application's pool listeners are logged, so they cannot hide a call's
         result.
         """
-        # Abort, because a graceful close would hang on an unresponsive server.
+        # Abort, because a graceful close would hang on an unresponsive server. Await nothing first:
+        # after a timeout, asyncpg would then cancel a commit that is waiting for its standby.
         self.raw.terminate()
         self._returned()
         # If a pool listener makes `invalidate` fail, `detach` keeps the closed connection out of

@@ -41,9 +41,16 @@ _is_marker_lock = (
     cast(pg_locks.c.objid, BigInteger) == bindparam("low", type_=BigInteger),
 )
 
+_sessions = table("pg_stat_activity", column("pid"), column("usesysid"), column("wait_event"))
+
+# Terminating a backend that waits for a synchronous standby would reveal a commit that the standby
+# lacks. That backend needs no help: it frees its locks when the standby answers.
+_is_not_replicating = pg_locks.c.pid.not_in(
+    select(_sessions.c.pid).where(_sessions.c.wait_event == literal_column("'SyncRep'"))
+)
+
 # Mirrors the server's permission checks for pg_terminate_backend. Calling it without permission
 # raises an error, which would prevent the new holder from taking the lease.
-_sessions = table("pg_stat_activity", column("pid"), column("usesysid"))
 _roles = table("pg_roles", column("oid"), column("rolsuper", Boolean))
 _permitted = and_(
     func.has_function_privilege(
@@ -64,11 +71,13 @@ _may_terminate = (
     .where(_sessions.c.pid == pg_locks.c.pid)
 )
 
-LEFT_OPEN = select(pg_locks.c.pid, _may_terminate.scalar_subquery()).where(*_is_marker_lock)
+LEFT_OPEN = select(pg_locks.c.pid, _may_terminate.scalar_subquery()).where(
+    *_is_marker_lock, _is_not_replicating
+)
 
-# Checks the advisory lock again, because the backend may have begun another transaction by now.
+# Checks both again, because the backend may have begun to commit, or another transaction, by now.
 TERMINATE = select(func.pg_terminate_backend(pg_locks.c.pid)).where(
-    *_is_marker_lock, pg_locks.c.pid == bindparam("pid", type_=BigInteger)
+    *_is_marker_lock, _is_not_replicating, pg_locks.c.pid == bindparam("pid", type_=BigInteger)
 )
 
 
