@@ -60,6 +60,22 @@ async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, 
     assert [] == await store.diagnose()
 
 
+@pytest.mark.parametrize("next_value", [1, 3, 4, 100])
+async def test_the_repair_of_a_restarted_sequence_shows_the_stored_events(store, sql, next_value):
+    """Both sequences were restarted, after three jobs and events. Whether their next values are too
+    low, right or high, the advised repairs make the events readable and never lower those values.
+    """
+    await store.stream("orders").publish_many(range(3))
+    await store.queue("mail").enqueue_many(range(3))
+    for name in ("events_offset", "jobs_id"):
+        await sql.execute(f"{RESTART.format(name)} WITH {next_value}")
+    for finding in await store.diagnose():
+        await sql.execute(repair_in(finding.message))
+    assert (3, []) == (len(await store.stream("orders").read_since(0, 9)), await store.diagnose())
+    assert await store.stream("orders").publish(3) >= max(next_value, 4)
+    assert await store.queue("mail").enqueue(3) >= max(next_value, 4)
+
+
 async def test_reading_after_a_distant_offset_is_no_error(store, caplog):
     """A stream has one event, and `read_since` is called with the offset one billion. It returns no
     events. It also logs no warning about an incompletely restored database, because a caller may

@@ -308,6 +308,86 @@ async def test_streams_work_without_the_function_that_locks_a_sequence(roles, sq
     assert [found.message] == unlocked_warnings(caplog)
 
 
+@pytest.mark.parametrize("first", ["publish", "read"])
+async def test_streams_recover_when_the_function_is_revoked_later(roles, sql, caplog, first):
+    """The store is open when the function is revoked. One call fails, and then streams work."""
+    await migrate(roles.owner)
+    async with PostgresStore(roles.app) as store:
+        stream = store.stream("early")
+        await sql.execute(REVOKE_LOCK)
+        with pytest.raises(DatabaseError, match="pg_sequence_last_value"):
+            await (stream.publish(1) if first == "publish" else stream.read_since(0, 1))
+        await use_streams(store)
+    assert 1 == len(unlocked_warnings(caplog))
+
+
+async def test_a_publish_that_fails_to_ask_for_the_function_is_not_written(postgres_url, proxy_to):
+    """After one failed publish, the next one first checks the privilege, and fails there."""
+    proxy = await proxy_to(postgres_url)
+    async with PostgresStore(proxy.url) as store:
+        proxy.refuse()
+        proxy.cut()
+        for _ in range(2):
+            with pytest.raises(DatabaseError) as failure:
+                await store.stream("s").publish(1)
+        assert failure.value.not_written
+        proxy.refuse(refusing=False)
+        assert 1 == await store.stream("s").publish(1)
+
+
+async def test_row_security_is_reported_until_each_table_has_a_policy(roles, sql):
+    """Row-level security without a permissive policy for the role is an error. With one, the rows
+    may all be visible, so it is only information. The tables' owner is exempt.
+    """
+    await migrate(roles.owner)
+    app, owner = (urlsplit(url).username for url in (roles.app, roles.owner))
+    jobs, events = "alkstore.__alkstore_jobs", "alkstore.__alkstore_events"
+    async with PostgresStore(roles.app) as store, PostgresStore(roles.owner) as owners:
+
+        async def finding_after(statement):
+            await sql.execute(statement)
+            return [
+                (each.code, each.severity, re.findall(r"__alkstore_(\w+)", each.message))
+                for each in await store.diagnose()
+            ]
+
+        secure, code = "ALTER TABLE {} ENABLE ROW LEVEL SECURITY", "postgres.rows.hidden"
+        await sql.execute("CREATE TABLE alkstore.own (); CREATE TABLE public.__alkstore_jobs ()")
+        for table in ("alkstore.own", "public.__alkstore_jobs"):
+            assert [] == await finding_after(secure.format(table))
+        assert [(code, "error", ["jobs"])] == await finding_after(secure.format(jobs))
+        assert [] == await owners.diagnose()
+        for statement in (
+            secure.format(events),
+            f"CREATE POLICY another_role ON {jobs} TO {owner} USING (true)",
+            f"CREATE POLICY only_narrows ON {jobs} AS RESTRICTIVE USING (true)",
+        ):
+            assert [(code, "error", ["events", "jobs"])] == await finding_after(statement)
+        policy = "CREATE POLICY everything ON {} TO {} USING (true)"
+        assert [(code, "error", ["events"])] == await finding_after(policy.format(jobs, app))
+        found = await finding_after(policy.format(events, "PUBLIC"))
+        assert [(code, "info", ["events", "jobs"])] == found
+        await use_queues(store)
+        await use_streams(store)
+
+
+@pytest.mark.parametrize("is_empty", [False, True])
+async def test_row_security_is_not_mistaken_for_an_empty_schema(roles, sql, capsys, is_empty):
+    """Row-level security hides the schema's revision, or the revision is gone and the jobs are
+    hidden. The error names row-level security, and does not advise dropping the schema.
+    """
+    await migrate(roles.owner)
+    table = "__alkstore_jobs" if is_empty else REVISION_TABLE
+    await sql.execute(f"ALTER TABLE alkstore.{table} ENABLE ROW LEVEL SECURITY")
+    if is_empty:
+        await sql.execute(f"TRUNCATE alkstore.{REVISION_TABLE}")
+    with pytest.raises(DatabaseError, match=f"row-level security .* {table} ") as failure:
+        await PostgresStore(roles.app).open()
+    assert 2 == await asyncio.to_thread(main, ["check", "--url", roles.app])
+    assert str(failure.value) in capsys.readouterr().err
+    assert "drop" not in str(failure.value).lower()
+
+
 async def test_the_advised_grant_brings_the_lock_back(roles, sql, caplog):
     """A store that opens afterwards calls the function, so it notices a second revocation."""
     await migrate(roles.owner)

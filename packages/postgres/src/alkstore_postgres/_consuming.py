@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import stream_control
@@ -18,6 +18,8 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Progress
     from alkstore_core.sql.op import Op
     from alkstore_core.values import StreamEvent
+
+T = TypeVar("T")
 
 _SEQUENCE_READS: tuple[Callable[..., Op[Any]], ...] = (
     _offsets.has_lost,
@@ -72,23 +74,25 @@ class ConsumingSession(SqlSession):
         return await self._driver.run(Mode.WRITE, _offsets.lock_offset, *arguments)
 
     async def has_lost(self, progress: Progress) -> bool:
-        return await self._driver.run(
-            Mode.READ, self.offset_access.adapt(_offsets.has_lost), progress
-        )
+        return await self._on_sequence(Mode.READ, _offsets.has_lost, progress)
 
     async def save_progress(self, progress: Progress, offset: int) -> bool:
-        op = self.offset_access.adapt(_offsets.save_progress)
-        return await self._driver.run(Mode.WRITE, op, progress, offset)
+        return await self._on_sequence(Mode.WRITE, _offsets.save_progress, progress, offset)
 
     async def last_issued_offset(self) -> int:
-        op = self.offset_access.adapt(_offsets.last_issued_offset)
-        return await self._driver.run(Mode.READ, op)
+        return await self._on_sequence(Mode.READ, _offsets.last_issued_offset)
 
     async def renew_as(self, name: str, owner: str, token: int, ttl: int) -> bool:
         return await self._driver.run(Mode.URGENT, locks.renew_as, name, owner, token, ttl)
 
     async def release_lock_as(self, name: str, owner: str, token: int) -> bool:
         return await self._driver.run(Mode.URGENT, locks.release_lock_as, name, owner, token)
+
+    async def _on_sequence(self, mode: Mode, op: Callable[..., Op[T]], *args: object) -> T:
+        """Run an operation that reads the offsets' sequence."""
+        op = await self.offset_access.adapt(self._driver, op)
+        with self.offset_access:
+            return await self._driver.run(mode, op, *args)
 
     async def _lock_consumer(self, stream: str, consumer: str) -> None:
         if self._in_transaction:
@@ -98,8 +102,7 @@ class ConsumingSession(SqlSession):
     async def _read(
         self, op: Callable[..., Op[streams.Page]], stream: str, *args: object
     ) -> list[StreamEvent]:
-        op = self.offset_access.adapt(op)
-        page = await self._driver.run(Mode.READ, op, self._schema, stream, *args)
+        page = await self._on_sequence(Mode.READ, op, self._schema, stream, *args)
         if page.is_cut and self._on_cut is not None:
             self._on_cut(stream)
         if page.is_ahead and (monitor := self.offset_monitor) is not None and monitor.is_due():

@@ -66,17 +66,3 @@ SELECT alkstore.__alkstore_events."offset", alkstore.__alkstore_events.stream, a
 FROM alkstore.__alkstore_events
 WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, $2::BIGINT) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, $3::BIGINT) AND (alkstore.__alkstore_events."offset" <= $4::BIGINT OR CASE WHEN (alkstore.__alkstore_events."offset" > $5::BIGINT AND (CAST(CAST(xmin AS TEXT) AS BIGINT) - CAST(CAST(pg_current_xact_id_if_assigned() AS TEXT) AS BIGINT)) & 4294967295 < 2147483648) THEN pg_xact_status(xid8(CAST(CAST(CAST(pg_current_xact_id_if_assigned() AS TEXT) AS BIGINT) + ((CAST(CAST(xmin AS TEXT) AS BIGINT) - CAST(CAST(pg_current_xact_id_if_assigned() AS TEXT) AS BIGINT)) & 4294967295) AS TEXT))) = 'in progress' END) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
  LIMIT $6::BIGINT OFFSET 0;
-
--- TRIM
-WITH chosen AS MATERIALIZED
-(SELECT alkstore.__alkstore_events."offset" AS "offset"
-FROM alkstore.__alkstore_events
-WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, -9223372036854775807) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, $2::BIGINT) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
- LIMIT $3::BIGINT OFFSET 0),
-locked AS MATERIALIZED
-(SELECT alkstore.__alkstore_events."offset" AS "offset"
-FROM alkstore.__alkstore_events
-WHERE alkstore.__alkstore_events."offset" = ANY (array((SELECT chosen."offset"
-FROM chosen))) ORDER BY alkstore.__alkstore_events."offset" FOR UPDATE OF __alkstore_events SKIP LOCKED)
- DELETE FROM alkstore.__alkstore_events WHERE alkstore.__alkstore_events."offset" = ANY (array((SELECT locked."offset"
-FROM locked)));

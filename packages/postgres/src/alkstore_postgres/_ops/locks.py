@@ -13,6 +13,7 @@ from alkstore_core.sql.tables import locks, sequences
 from alkstore_core.support.current_lease import LeaseId
 from alkstore_postgres._ops.eviction import evict
 from alkstore_postgres._ops.expressions import materialized
+from alkstore_postgres._ops.time_limits import ONE_IN_TIME
 
 if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
@@ -48,11 +49,12 @@ _take = upsert(locks).from_select(
     ),
 )
 
+# The time limit is checked in RETURNING, which is computed after any wait for a row lock.
 TAKE = _take.on_conflict_do_update(
     index_elements=[locks.c.name],
     set_={name: _take.excluded[name] for name in ("owner", "token", "expires_at")},
     where=locks.c.expires_at < NOW,
-).returning(locks.c.token)
+).returning(locks.c.token * ONE_IN_TIME)
 
 # Check the owner too: after a failover that lost a lease, another owner can get the same token.
 _owned = locks.c.owner == bindparam("holder", type_=Text)
@@ -61,7 +63,7 @@ RENEW = core.RENEW.where(_owned)
 RELEASE = core.RELEASE_LOCK.where(_owned)
 
 
-def acquire_lock(name: str, owner: str, ttl: int) -> Op[int | None]:
+def acquire_lock(name: str, owner: str, ttl: int, time_limit: float | None) -> Op[int | None]:
     """Take a free or expired lock and return its token, or `None` if another owner holds it.
 
     If `owner` already holds the lock, return the existing token without renewing the lease.
@@ -70,7 +72,7 @@ def acquire_lock(name: str, owner: str, ttl: int) -> Op[int | None]:
         if live:
             return int(token) if held_by == owner else None
         yield from evict(LeaseId(name, held_by, token))
-    rows = (yield TAKE, {"name": name, "owner": owner, "ttl": ttl}).rows
+    rows = (yield TAKE, {"name": name, "owner": owner, "ttl": ttl, "time_limit": time_limit}).rows
     if rows:
         return int(rows[0][0])
     # Another caller took the lock first, possibly for the same owner.

@@ -29,7 +29,6 @@ from sqlalchemy import (
     case,
     cast,
     column,
-    delete,
     func,
     insert,
     literal_column,
@@ -44,7 +43,7 @@ from alkstore_core.sql.expressions import ZERO, as_json, up_to
 from alkstore_core.sql.ops import streams as core
 from alkstore_core.sql.rows import ascending, event_from_row
 from alkstore_core.sql.tables import events
-from alkstore_postgres._ops.expressions import among, locked, materialized
+from alkstore_postgres._ops.expressions import materialized
 from alkstore_postgres._ops.last_offset import last_offset
 
 if TYPE_CHECKING:
@@ -197,9 +196,6 @@ READ_WITH_OWN = _between(_after, _tail, or_(events.c.offset <= _upto, _own))
 lowest: Select[Any] = _between(-_far, bindparam("horizon", type_=BigInteger)).with_only_columns(
     events.c.offset
 )
-_trimmed = materialized(lowest, "chosen")
-_gone = locked(events, among(events.c.offset, _trimmed), skip=True)
-TRIM = delete(events).where(among(events.c.offset, _gone))
 
 UNREADABLE: Final = (
     "events cannot be read in a transaction at {}: its snapshot can hide newly committed events, "
@@ -255,11 +251,6 @@ def append_events(schema: str, stream: str, entries: Sequence[Entry]) -> Op[list
         return ascending((yield APPEND, row), 1)
     row["entries"] = as_json((data.decode(), key, headers) for data, key, headers in entries)
     return ascending((yield APPEND_MANY, row), len(entries))
-
-
-def trim_events(stream: str, horizon: int, limit: int) -> Op[int]:
-    """Delete up to `limit` events with an offset <= `horizon`, lowest first."""
-    return (yield TRIM, {"stream": stream, "horizon": horizon, "limit": limit}).count
 
 
 def read(schema: str, stream: str, after: int, limit: int) -> Op[Page]:

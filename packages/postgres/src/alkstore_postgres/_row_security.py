@@ -1,0 +1,64 @@
+"""Detect row-level security, which hides the store's rows from a role without any error."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from sqlalchemy import Boolean, Text, bindparam, column, exists, func, literal_column, select, table
+
+from alkstore_core import Finding
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_core.sql.op import Op
+
+_classes = table(
+    "pg_class", *map(column, ("oid", "relname", "relnamespace")), schema="pg_catalog"
+).alias("class")
+_schemas = table("pg_namespace", column("oid"), column("nspname"), schema="pg_catalog")
+_policies = table("pg_policy", column("polrelid"), column("polpermissive"), schema="pg_catalog")
+
+SECURED: Final = (
+    select(_classes.c.relname.cast(Text))
+    .join(_schemas, _schemas.c.oid == _classes.c.relnamespace)
+    .where(
+        _schemas.c.nspname == bindparam("schema", type_=Text),
+        _classes.c.relname.regexp_match(literal_column("'^__alkstore'")),
+        func.row_security_active(_classes.c.oid, type_=Boolean),
+    )
+    .order_by(_classes.c.relname)
+)
+"""Selects the store's tables whose rows are filtered for the current role."""
+
+# The role 0 is PUBLIC.
+_applies = "EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))"
+WITHOUT_POLICY: Final = SECURED.where(
+    ~exists().where(
+        _policies.c.polrelid == _classes.c.oid,
+        _policies.c.polpermissive,
+        literal_column(_applies, Boolean),
+    )
+)
+
+
+def row_security_problem(schema: str, tables: Iterable[str]) -> str:
+    """Describe row-level security on these tables, with its remedies."""
+    return (
+        f"row-level security can hide rows of {', '.join(tables)} in schema {schema!r} from this "
+        "role, which must see them all; as their owner, run ALTER TABLE ... DISABLE ROW LEVEL "
+        "SECURITY on each, or give each a policy for this role with USING (true)"
+    )
+
+
+def check_row_security(schema: str) -> Op[list[Finding]]:
+    """Report the tables with row-level security: as an error if no policy shows the role a row."""
+    if not (secured := (yield SECURED, {"schema": schema}).rows):
+        return []
+    hidden = (yield WITHOUT_POLICY, {"schema": schema}).rows
+    message = row_security_problem(schema, (name for (name,) in hidden or secured))
+    return [
+        Finding(
+            code="postgres.rows.hidden", severity="error" if hidden else "info", message=message
+        )
+    ]
