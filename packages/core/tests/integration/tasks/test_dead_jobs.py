@@ -255,7 +255,7 @@ class TestOnDead(OnEveryEngine):
             await queue.redrive(claimed.job.id)
 
     @pytest.mark.parametrize("in_worker", [True, False])
-    async def test_expired_job_triggers_on_dead(self, app, clock, alerts, in_worker):
+    async def test_expired_job_triggers_on_dead(self, app, store, clock, alerts, in_worker):
         """A job is enqueued with `expires=1`, and two seconds pass before it can start. The App's
         `on_dead` task then runs with the error "expired". This holds both with a worker and with
         the test helper `drain`.
@@ -264,11 +264,17 @@ class TestOnDead(OnEveryEngine):
         @app.task
         async def task() -> None: ...
 
+        async def has_alerted():
+            # On Postgres, the first sweep skips the job if the first claim is setting it aside.
+            if not (await store.queue(task.name).stats()).dead:
+                await clock.advance(1)
+            return alerts
+
         await task.using(expires=1).enqueue()
         await clock.advance(2)
         if in_worker:
             async with running(app):
-                await until(lambda: alerts)
+                await until(has_alerted)
         else:
             await drain(app)
         assert [dead.error for dead in alerts] == ["expired"]

@@ -183,8 +183,9 @@ class TestTaskOutcomes(OnEveryEngine):
             raise Retry
 
         async def checked():
-            unreported = await Records(store).reader().list_unreported(["t"], 0, 9)
-            return not unreported and len(await store.queue("t").dead_jobs()) == 3
+            # Count first, or the third job could die between the two reads.
+            are_dead = len(await store.queue("t").dead_jobs()) == 3
+            return are_dead and not await Records(store).reader().list_unreported(["t"], 0, 9)
 
         await retries.enqueue()
         await store.queue("t").claim_one("killed")

@@ -70,6 +70,12 @@ class TestMaintenance(WithProbes):
         await store.queue("other").enqueue(None, EnqueueOpts(expires=5))
         await app.task(lambda: None, name="t").using(expires=5).enqueue()
         await clock.advance(5)
+
+        async def has_died():
+            # On Postgres, the first sweep skips the job if the first claim is setting it aside.
+            await clock.advance(10)
+            return (await store.queue("t").stats()).dead
+
         async with running(app):
-            await counts(store.queue("t"), dead=1)
+            await until(has_died)
         assert (await store.queue("other").stats()).dead == 0
