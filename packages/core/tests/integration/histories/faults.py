@@ -41,7 +41,7 @@ def plan(seed, seconds, *, crashes=False):
     while len(faults) < len(mix) or sum(each.after + each.seconds for each in faults) < seconds:
         kind = next(kinds)
         # A long freeze outlasts the claims and the locks of its process.
-        longest = {"kill": 0, "freeze": 3.5, "crash": 1}[kind]
-        after, lasts = round(random.uniform(0.5, 2.5), 1), round(random.uniform(0, longest), 1)
+        period = {"kill": (0, 0), "freeze": (0.5, 3.5), "crash": (0, 1)}[kind]
+        after, lasts = round(random.uniform(0.5, 2.5), 1), round(random.uniform(*period), 1)
         faults.append(Fault(after, kind, None if kind == "crash" else next(victims), lasts))
     return faults

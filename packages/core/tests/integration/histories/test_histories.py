@@ -63,6 +63,7 @@ def test_planted_bug_is_caught(bug, run_seed):
     pytest.fail(f"no seed shows {violation!r}")
 
 
+@pytest.mark.slow  # As a quick test, it would seem to catch every mutant of those lines.
 @pytest.mark.parametrize("bug", BUGS)
 def test_planted_bug_fits_the_source(bug):
     """Each planted bug replaces text that its function still has, and the result compiles."""
