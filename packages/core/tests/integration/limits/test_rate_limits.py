@@ -10,7 +10,7 @@ from waiting import until
 
 from alkstore_core import DatabaseError, ManualClock, StopToken
 from alkstore_core._app.activity import Activity
-from alkstore_core._state.limits import Limiter
+from alkstore_core._state.limits import Limiter, Limits, Rate
 from alkstore_core._store.records import Records
 from alkstore_core.worker import App, current_job, run
 from alkstore_core.worker._tasks.execution import executor
@@ -240,14 +240,15 @@ async def test_retry_counts_against_the_rate_limit_after_its_history_is_read(sto
 @pytest.mark.parametrize("is_group", [False, True])
 async def test_a_reservation_whose_answer_is_lost_uses_no_start(store, monkeypatch, is_group):
     """A rate limit allows one job a day. The write that reserves this start takes effect, but the
-    worker gets an error, as after a timeout. The job still starts without waiting for a day.
+    worker gets an error, as after a timeout, and its next write fails too. The job still starts
+    without waiting for a day.
     """
     app, save, lost = App(store, grace=0), Limiter._save, []
 
     async def lose_first_answer(self, *arguments):
-        if lost:
+        if len(lost) == 2:
             return await save(self, *arguments)
-        lost.append(await save(Limiter(self._records, self._limits), *arguments))
+        lost.append(not lost and await save(Limiter(self._records, self._limits), *arguments))
         raise DatabaseError("timed out")
 
     monkeypatch.setattr(Limiter, "_save", lose_first_answer)
@@ -257,4 +258,29 @@ async def test_a_reservation_whose_answer_is_lost_uses_no_start(store, monkeypat
     ).enqueue()
     async with running(app):
         await reaches(ref, finished=True)
-    assert lost == [True]
+    assert lost == [True, False]
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+async def test_a_failed_reservation_is_given_back_without_another_job(store, monkeypatch):
+    """A reservation takes effect although its write raises. The worker admits no further job, and
+    still gives the start back, so that other workers can use it.
+    """
+    records, limits = Records(store), Limits("t", "limit/t", Rate(1, DAY), None)
+    limiter, save = Limiter(records, limits), Limiter._save
+
+    async def lose_answer(_, *arguments):
+        monkeypatch.undo()
+        assert await save(Limiter(records, limits), *arguments)
+        raise DatabaseError("timed out")
+
+    async def is_free():
+        return (await Limiter.free_starts(records, [limits]))[limits][0] == 1
+
+    monkeypatch.setattr(Limiter, "_save", lose_answer)
+    with pytest.raises(DatabaseError):
+        await limiter.admit(["ref"])
+    assert not await is_free()
+    upkeep = asyncio.create_task(limiter.run())
+    await until(is_free)
+    upkeep.cancel()

@@ -93,8 +93,8 @@ class GroupRates:
         limiters, self._unconfirmed = self._unconfirmed, {}
         try:
             await run_all(limiter.close() for limiter in limiters)
-        except asyncio.CancelledError:
-            self._unconfirmed |= limiters  # A worker that stops calls this once more.
+        except (DatabaseError, asyncio.CancelledError):
+            self._unconfirmed |= limiters  # The worker calls this again, also if it stops.
             raise
         return set(limiters.values())
 
