@@ -12,6 +12,7 @@ from sqlalchemy.dialects.postgresql import dialect
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
+from alkstore_core._store.joined import JoinedStore
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._ops.last_offset import last_offset
 
@@ -203,3 +204,16 @@ async def test_a_reader_that_starts_at_the_end_misses_no_open_transaction(store)
         assert (await stream.end(), (await stream.bounds()).last) == (before, later[-1])
     assert [event.offset for event in await stream.read_since(before, 9)] == [slow, *later]
     assert first < before < await stream.end() == later[-1]
+
+
+async def test_the_end_in_a_publishing_transaction_stops_before_an_open_one(store, sql):
+    """A joined transaction can read its own event beyond another's uncommitted offset, but `end`
+    does not count that event.
+    """
+    before = await store.stream("s").publish(1)
+    async with store.transaction() as other, sql.transaction():
+        await other.publish_tx("s", 2)
+        joined = JoinedStore(store.join(sql)).stream("s")
+        own = await joined.publish(3)
+        assert [event.offset for event in await joined.read_since(before, 9)] == [own]
+        assert await joined.end() == before

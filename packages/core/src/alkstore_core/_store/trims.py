@@ -108,7 +108,8 @@ async def last_offset(session: Session, stream: str, low: int, high: int) -> int
     """
     after = high - 1
     while low < high:
-        found = await session.read(stream, after, 1)
+        # In a transaction, `read` would also return its own events beyond an uncommitted offset.
+        found = await session.read_page(stream, after, 1, 1)
         if found and after < found[0].offset <= high:
             low = found[0].offset
         else:
