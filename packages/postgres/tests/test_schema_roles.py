@@ -14,8 +14,18 @@ from old_schemas import old_postgres
 from server import sqlalchemy_url
 from sqlalchemy import create_engine, text
 from sqlalchemy.ext.asyncio import create_async_engine
+from waiting import until
 
-from alkstore_core import DatabaseError, QueueOpts, ScheduleOpts, StopToken
+from alkstore_core import (
+    App,
+    CopyRefused,
+    DatabaseError,
+    ManualClock,
+    QueueOpts,
+    ScheduleOpts,
+    StopToken,
+)
+from alkstore_core.copying import copy_store
 from alkstore_core.spi import Progress, RecordWrite
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres.cli import main
@@ -322,14 +332,18 @@ async def test_streams_recover_when_the_function_is_revoked_later(roles, sql, ca
 
 
 async def test_a_publish_that_fails_to_ask_for_the_function_is_not_written(postgres_url, proxy_to):
-    """After one failed publish, the next one first checks the privilege, and fails there."""
+    """An unrelated error keeps the cached privilege. If it is unknown, a publish asks first."""
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(proxy.url) as store:
         proxy.refuse()
         proxy.cut()
-        for _ in range(2):
-            with pytest.raises(DatabaseError) as failure:
-                await store.stream("s").publish(1)
+        access = store._runtime.engine._offset_access
+        with pytest.raises(DatabaseError):
+            await store.stream("s").publish(1)
+        assert access.may_lock
+        access.may_lock = None
+        with pytest.raises(DatabaseError) as failure:
+            await store.stream("s").publish(1)
         assert failure.value.not_written
         proxy.refuse(refusing=False)
         assert 1 == await store.stream("s").publish(1)
@@ -360,6 +374,7 @@ async def test_row_security_is_reported_until_each_table_has_a_policy(roles, sql
         for statement in (
             secure.format(events),
             f"CREATE POLICY another_role ON {jobs} TO {owner} USING (true)",
+            f"CREATE POLICY only_inserts ON {jobs} FOR INSERT WITH CHECK (true)",
             f"CREATE POLICY only_narrows ON {jobs} AS RESTRICTIVE USING (true)",
         ):
             assert [(code, "error", ["events", "jobs"])] == await finding_after(statement)
@@ -367,8 +382,62 @@ async def test_row_security_is_reported_until_each_table_has_a_policy(roles, sql
         assert [(code, "error", ["events"])] == await finding_after(policy.format(jobs, app))
         found = await finding_after(policy.format(events, "PUBLIC"))
         assert [(code, "info", ["events", "jobs"])] == found
+        assert found == await finding_after("REVOKE SELECT ON pg_policy FROM PUBLIC")
         await use_queues(store)
         await use_streams(store)
+
+
+@pytest.mark.parametrize("table", ["jobs", "dead_jobs"])
+async def test_the_records_of_a_hidden_job_are_not_pruned(roles, sql, table):
+    """Row-level security hides a live or dead job that owns an expired record. Pruning fails
+    instead of deleting the record. A table that holds no jobs does not stop it.
+    """
+    await migrate(roles.owner)
+    clock, secure = ManualClock(), "ALTER TABLE alkstore.__alkstore_{} ENABLE ROW LEVEL SECURITY"
+    async with PostgresStore(roles.app, clock=clock) as store:
+        session = store._runtime.session()
+        ref = await App(store).task(lambda: None, name="t").enqueue()
+        if table == "dead_jobs":
+            await (await store.queue("t").claim_one("w")).fail("broken")
+        await session.put_records([RecordWrite("step", "1", "v", 1, ref.id)])
+        await sql.execute(secure.format("events"))
+        assert 0 == await session.prune_records(9)
+        await sql.execute(secure.format(table))
+        await clock.advance(60)
+        with pytest.raises(DatabaseError, match=f"row-level security .*__alkstore_{table}"):
+            await session.prune_records(9)
+    assert await sql.fetchval("SELECT count(*) FROM alkstore.__alkstore_records WHERE key = 'step'")
+
+
+async def test_a_worker_warns_that_its_jobs_are_hidden(roles, sql, caplog):
+    """A worker starts while row-level security hides the jobs. It logs the reason."""
+    await migrate(roles.owner)
+    await sql.execute("ALTER TABLE alkstore.__alkstore_jobs ENABLE ROW LEVEL SECURITY")
+    async with PostgresStore(roles.app) as store:
+        app, stop = App(store), StopToken()
+        app.task(lambda: None, name="t")
+        worker = asyncio.create_task(app.run(stop=stop, signals=False))
+        await until(lambda: "row-level security" in caplog.text)
+        stop.stop()
+        await worker
+
+
+@pytest.mark.parametrize("may_diagnose", [True, False])
+async def test_a_copy_refuses_a_source_that_hides_rows(roles, sql, may_diagnose):
+    """Row-level security hides the source's job. The copy works once a policy shows the job, even
+    if the role may not run all of `diagnose`.
+    """
+    await migrate(roles.owner)
+    async with PostgresStore(roles.app) as source:
+        await source.queue("q").enqueue(1)
+        await sql.execute("ALTER TABLE alkstore.__alkstore_jobs ENABLE ROW LEVEL SECURITY")
+        async with PostgresStore(roles.dba, opts=PostgresOpts(schema="copy")) as target:
+            with pytest.raises(CopyRefused, match="row-level security"):
+                await copy_store(source, target)
+            await sql.execute("CREATE POLICY everything ON alkstore.__alkstore_jobs USING (true)")
+            if not may_diagnose:
+                await sql.execute("REVOKE ALL ON FUNCTION pg_notification_queue_usage FROM PUBLIC")
+            assert 1 == (await copy_store(source, target)).jobs
 
 
 @pytest.mark.parametrize("is_empty", [False, True])

@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 
     from alkstore_core.sql.op import Op
 
+_CODE: Final = "postgres.rows.hidden"
+
 _classes = table(
     "pg_class", *map(column, ("oid", "relname", "relnamespace")), schema="pg_catalog"
 ).alias("class")
@@ -31,8 +33,15 @@ SECURED: Final = (
 )
 """Selects the store's tables whose rows are filtered for the current role."""
 
-# The role 0 is PUBLIC.
-_applies = "EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))"
+MAY_READ_POLICIES: Final = select(
+    literal_column("has_table_privilege('pg_catalog.pg_policy', 'SELECT')", Boolean)
+)
+
+# The commands * and r are ALL and SELECT, and the role 0 is PUBLIC.
+_applies = (
+    "polcmd IN ('*', 'r') AND "
+    "EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))"
+)
 WITHOUT_POLICY: Final = SECURED.where(
     ~exists().where(
         _policies.c.polrelid == _classes.c.oid,
@@ -51,14 +60,21 @@ def row_security_problem(schema: str, tables: Iterable[str]) -> str:
     )
 
 
+def without_policy(schema: str) -> Op[list[str]]:
+    """Return the store's tables of which this role certainly sees no row."""
+    if not (yield MAY_READ_POLICIES, {}).rows[0][0]:
+        return []
+    return [name for (name,) in (yield WITHOUT_POLICY, {"schema": schema}).rows]
+
+
 def check_row_security(schema: str) -> Op[list[Finding]]:
     """Report the tables with row-level security: as an error if no policy shows the role a row."""
-    if not (secured := (yield SECURED, {"schema": schema}).rows):
+    if not (secured := [name for (name,) in (yield SECURED, {"schema": schema}).rows]):
         return []
-    hidden = (yield WITHOUT_POLICY, {"schema": schema}).rows
-    message = row_security_problem(schema, (name for (name,) in hidden or secured))
-    return [
-        Finding(
-            code="postgres.rows.hidden", severity="error" if hidden else "info", message=message
-        )
-    ]
+    if hidden := (yield from without_policy(schema)):
+        return [Finding(code=_CODE, severity="error", message=row_security_problem(schema, hidden))]
+    message = (
+        f"row-level security applies to {', '.join(secured)}; there is nothing to do if their "
+        "policies let this role see and change every row"
+    )
+    return [Finding(code=_CODE, severity="info", message=message)]

@@ -12,6 +12,7 @@ from alkstore_core._store.copy_marker import MARKER_NAME, read_marker
 from alkstore_core.copying._finished_jobs import has_finished
 from alkstore_core.copying._keyed_records import has_records
 from alkstore_core.errors import CopyRefused, DatabaseError
+from alkstore_core.support.capabilities import ChecksPrivileges
 from alkstore_core.support.names import SCHEDULER_LOCK
 
 if TYPE_CHECKING:
@@ -68,10 +69,12 @@ async def check_idle(source: Runtime) -> None:
 
     Raises:
         CopyRefused: It has an open write transaction, a live claim, a running scheduler or an
-            uncommitted publish, or is itself an unfinished copy.
+            uncommitted publish, hides rows from this role, or is itself an unfinished copy.
 
     """
     session = source.session()
+    if isinstance(source.engine, ChecksPrivileges):
+        await _check_no_hidden_rows(source)
     await _check_no_writer(source)
     await _check_no_leader(session, "source")
     for queue in await session.names("queue"):
@@ -99,6 +102,16 @@ async def check_idle(source: Runtime) -> None:
 async def check_no_scheduler(target: Runtime) -> None:
     """Raise `CopyRefused` if a scheduler runs on the target and would fire copied schedules."""
     await _check_no_leader(target.session(), "target")
+
+
+async def _check_no_hidden_rows(source: Runtime) -> None:
+    try:
+        findings = await source.engine.diagnose()
+    except DatabaseError:
+        return  # A role that can copy need not be able to run every check.
+    for finding in findings:
+        if finding.code == "postgres.rows.hidden" and finding.severity == "error":
+            raise CopyRefused(f"the source cannot be read completely: {finding.message}")
 
 
 async def _check_no_writer(source: Runtime) -> None:

@@ -101,7 +101,8 @@ def evict(lease: LeaseId) -> Op[None]:
             *(lease.owner, lease.name, pid),
             "terminated it"
             if permitted
-            else "this role cannot terminate it; grant pg_signal_backend, or terminate it by hand",
+            else "this role cannot terminate it; grant pg_signal_backend and pg_read_all_stats, or "
+            "terminate it by hand",
         )
 
 
