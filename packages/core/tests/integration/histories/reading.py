@@ -1,5 +1,7 @@
 """Workloads that read and trim the streams."""
 
+import asyncio
+
 from .history import PROJECTOR, STREAMS
 from .transactions import RollbackError, modes
 
@@ -46,6 +48,8 @@ async def project(actor):
             offsets, ids = zip(*call.result, strict=True)
             await tx.insert("applied", ids)
             await actor.pause_in_transaction()
+            if actor.is_postgres and actor.chance(0.4):
+                await asyncio.sleep(0.6)  # The other process probably asks for these events too.
             await tx.store.save_offset_tx(name, PROJECTOR, offsets[-1])
         if actor.chance(0.1):
             raise RollbackError
