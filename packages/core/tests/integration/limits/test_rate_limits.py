@@ -240,15 +240,14 @@ async def test_retry_counts_against_the_rate_limit_after_its_history_is_read(sto
 @pytest.mark.parametrize("is_group", [False, True])
 async def test_a_reservation_whose_answer_is_lost_uses_no_start(store, monkeypatch, is_group):
     """A rate limit allows one job a day. The write that reserves this start takes effect, but the
-    worker gets an error, as after a timeout, and its next write fails too. The job still starts
-    without waiting for a day.
+    worker gets an error, as after a timeout. The job still starts without waiting for a day.
     """
     app, save, lost = App(store, grace=0), Limiter._save, []
 
     async def lose_first_answer(self, *arguments):
-        if len(lost) == 2:
+        if lost:
             return await save(self, *arguments)
-        lost.append(not lost and await save(Limiter(self._records, self._limits), *arguments))
+        lost.append(await save(Limiter(self._records, self._limits), *arguments))
         raise DatabaseError("timed out")
 
     monkeypatch.setattr(Limiter, "_save", lose_first_answer)
@@ -258,7 +257,7 @@ async def test_a_reservation_whose_answer_is_lost_uses_no_start(store, monkeypat
     ).enqueue()
     async with running(app):
         await reaches(ref, finished=True)
-    assert lost == [True, False]
+    assert lost == [True]
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)

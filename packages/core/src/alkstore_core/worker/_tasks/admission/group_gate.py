@@ -70,7 +70,7 @@ class GroupRates:
             try:
                 count = await limiter.admit([run.ref for run in some])
             except DatabaseError:
-                # The reservation may yet take effect, so the next `confirm` must free it.
+                # The reservation may yet take effect, so the next `confirm` tries to free it.
                 self._unconfirmed[limiter] = layout.group_of(some[0].job.headers) or ""
                 raise
             self.reserved.update(dict.fromkeys(some, limiter))
@@ -93,8 +93,8 @@ class GroupRates:
         limiters, self._unconfirmed = self._unconfirmed, {}
         try:
             await run_all(limiter.close() for limiter in limiters)
-        except (DatabaseError, asyncio.CancelledError):
-            self._unconfirmed |= limiters  # The worker calls this again, also if it stops.
+        except asyncio.CancelledError:
+            self._unconfirmed |= limiters  # A worker that stops calls this once more.
             raise
         return set(limiters.values())
 
