@@ -32,6 +32,7 @@ def _check_reader(history, stream, reader, events):
     """A reader may start again at its saved offset, but then gets exactly the following events."""
     offsets = [0, *(event.offset for event in events)]
     following = dict(zip(offsets, events, strict=False))
+    trims = [trim for trim in history.calls("trim") if trim.stream == stream]
     reached = 0
     for read in history.answered("read"):
         if (read.stream, read.reader) != (stream, reader):
@@ -41,12 +42,19 @@ def _check_reader(history, stream, reader, events):
         after = read.after
         for offset, id_ in read.result:
             expected = following.get(after)
+            while expected and expected.offset < offset and _was_trimmed(expected, trims, read):
+                expected = following.get(expected.offset)
             if expected is None or (expected.offset, expected.id) != (offset, id_):
                 yield Violation("event skipped, repeated or out of order", (expected, read))
             after = offset
         reached = max(reached, after)
     if reached < offsets[-1]:
         yield Violation("reader left behind", (stream, reader, reached, offsets[-1]))
+
+
+def _was_trimmed(event, trims, read):
+    """A killed reader's save can arrive late, and let a trim overtake the reader's successor."""
+    return any(trim.start < read.end and trim.horizon >= event.offset for trim in trims)
 
 
 def _check_ends(history, stream, events):

@@ -15,7 +15,7 @@ from random import Random
 
 from sqlalchemy.ext.asyncio import create_async_engine
 
-from alkstore_core import DatabaseError, open_store
+from alkstore_core import DatabaseError, InvalidArgument, NotSupported, open_store
 
 from . import leasing, reading, scheduling, writing
 from .actor import Actor
@@ -46,6 +46,8 @@ def is_expected(error):
     """Return whether a fault can cause an error. The application's own SQL raises a driver's."""
     if isinstance(error, ExceptionGroup):
         return all(map(is_expected, error.exceptions))
+    if isinstance(error, InvalidArgument | NotSupported):
+        return False
     return isinstance(error, DatabaseError | OSError) or type(error).__module__.startswith(DRIVERS)
 
 

@@ -92,6 +92,9 @@ BROKEN = [
     ("event never applied", stream(applied="x")),
     ("event applied twice", stream(applied="xyy")),
     (DISORDER, stream(reads=[read(0, Y)])),
+    (DISORDER, stream(Call("trim", 30, stream="a", horizon=1), reads=[read(0, Y)])),
+    (DISORDER, stream(Call("trim", 10, stream="a", horizon=0), reads=[read(0, Y)])),
+    (DISORDER, stream(Call("trim", 10, stream="b", horizon=1), reads=[read(0, Y)])),
     (DISORDER, stream(reads=[read(0, X, Y, Y)])),
     (DISORDER, stream(reads=[read(0, X, Y), read(0, Y, X, start=22)])),
     (DISORDER, stream(reads=[read(0, (1, "y"), (3, "x"))])),
@@ -136,6 +139,9 @@ BROKEN = [
 LAWFUL = {
     "offsets have gaps": stream(),
     "a reader restarts at an older offset": stream(reads=[read(0, X, Y), read(1, Y, start=22)]),
+    "a trim overtakes a reader": stream(
+        Call("trim", 10, stream="a", horizon=1), reads=[read(0, Y)]
+    ),
     "nobody sees a rollback": stream(UNDONE),
     "an unanswered commit fails": stream(UNDONE, Call("commit", 2, ids=["z"])),
     "an unanswered publish fails": stream(write("z", 2, end=NEVER)),
