@@ -388,9 +388,9 @@ async def test_row_security_is_reported_until_each_table_has_a_policy(roles, sql
 
 
 @pytest.mark.parametrize("table", ["jobs", "dead_jobs"])
-async def test_the_records_of_a_hidden_job_are_not_pruned(roles, sql, table):
-    """Row-level security hides a live or dead job that owns an expired record. Pruning fails
-    instead of deleting the record. A table that holds no jobs does not stop it.
+async def test_the_records_of_a_hidden_job_are_not_pruned(roles, sql, table, caplog):
+    """Row-level security hides a live or dead job that owns an expired record. Pruning warns
+    once, and keeps the record. A table that holds no jobs does not stop it.
     """
     await migrate(roles.owner)
     clock, secure = ManualClock(), "ALTER TABLE alkstore.__alkstore_{} ENABLE ROW LEVEL SECURITY"
@@ -404,8 +404,9 @@ async def test_the_records_of_a_hidden_job_are_not_pruned(roles, sql, table):
         assert 0 == await session.prune_records(9)
         await sql.execute(secure.format(table))
         await clock.advance(60)
-        with pytest.raises(DatabaseError, match=f"row-level security .*__alkstore_{table}"):
-            await session.prune_records(9)
+        assert [0, 0] == [await session.prune_records(9) for _ in range(2)]
+    (warning,) = caplog.messages
+    assert f"row-level security can hide rows of __alkstore_{table} in" in warning
     assert await sql.fetchval("SELECT count(*) FROM alkstore.__alkstore_records WHERE key = 'step'")
 
 
@@ -422,11 +423,8 @@ async def test_a_worker_warns_that_its_jobs_are_hidden(roles, sql, caplog):
         await worker
 
 
-@pytest.mark.parametrize("may_diagnose", [True, False])
-async def test_a_copy_refuses_a_source_that_hides_rows(roles, sql, may_diagnose):
-    """Row-level security hides the source's job. The copy works once a policy shows the job, even
-    if the role may not run all of `diagnose`.
-    """
+async def test_a_copy_refuses_a_source_that_hides_rows(roles, sql):
+    """Row-level security hides the source's job. The copy works once a policy shows the job."""
     await migrate(roles.owner)
     async with PostgresStore(roles.app) as source:
         await source.queue("q").enqueue(1)
@@ -435,8 +433,6 @@ async def test_a_copy_refuses_a_source_that_hides_rows(roles, sql, may_diagnose)
             with pytest.raises(CopyRefused, match="row-level security"):
                 await copy_store(source, target)
             await sql.execute("CREATE POLICY everything ON alkstore.__alkstore_jobs USING (true)")
-            if not may_diagnose:
-                await sql.execute("REVOKE ALL ON FUNCTION pg_notification_queue_usage FROM PUBLIC")
             assert 1 == (await copy_store(source, target)).jobs
 
 

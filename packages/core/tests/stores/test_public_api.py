@@ -98,6 +98,7 @@ SURFACE = {
         "subscribe": "consumer, stop=None",
         "consumers": "",
         "bounds": "",
+        "end": "",
     },
     EventReceiver: {"recv": "", "save_offset": "", "close": ""},
     WakeReceiver: {"recv": "", "close": ""},

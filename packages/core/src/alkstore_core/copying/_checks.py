@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import uuid
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from alkstore_core._runtime.transaction import begin
 from alkstore_core._store.copy_marker import MARKER_NAME, read_marker
@@ -73,8 +73,10 @@ async def check_idle(source: Runtime) -> None:
 
     """
     session = source.session()
-    if isinstance(source.engine, ChecksPrivileges):
-        await _check_no_hidden_rows(source)
+    if isinstance(source.engine, ChecksPrivileges) and (
+        problem := await cast("Any", session).hidden_rows()
+    ):
+        raise CopyRefused(f"the source cannot be read completely: {problem}")
     await _check_no_writer(source)
     await _check_no_leader(session, "source")
     for queue in await session.names("queue"):
@@ -102,16 +104,6 @@ async def check_idle(source: Runtime) -> None:
 async def check_no_scheduler(target: Runtime) -> None:
     """Raise `CopyRefused` if a scheduler runs on the target and would fire copied schedules."""
     await _check_no_leader(target.session(), "target")
-
-
-async def _check_no_hidden_rows(source: Runtime) -> None:
-    try:
-        findings = await source.engine.diagnose()
-    except DatabaseError:
-        return  # A role that can copy need not be able to run every check.
-    for finding in findings:
-        if finding.code == "postgres.rows.hidden" and finding.severity == "error":
-            raise CopyRefused(f"the source cannot be read completely: {finding.message}")
 
 
 async def _check_no_writer(source: Runtime) -> None:
