@@ -159,3 +159,15 @@ def test_errors_exit_with_2_and_hide_the_password(run, arguments, url, told):
     assert told in result.stderr
     assert "secret" not in result.stdout + result.stderr
     assert "Traceback" not in result.stderr
+
+
+def test_every_command_uses_the_urls_store_schema(run, postgres_url):
+    """`upgrade`, `check` and `sql` use the URL's schema, and reject a `--schema` that differs."""
+    url = f"{postgres_url}?store_schema=staging"
+    assert "schema 'staging' went from nothing" in run("upgrade", url=url).stdout
+    assert (0, 1) == (run("check", url=url).returncode, run("check").returncode)
+    assert run("sql", "--schema", "staging").stdout == run("sql", url=url).stdout
+    for command in "check", "sql":
+        refused = run(command, "--schema", "alkstore", url=url)
+        assert (2, True) == (refused.returncode, "was given too" in refused.stderr)
+    assert 0 == run("sql", url="not a URL").returncode

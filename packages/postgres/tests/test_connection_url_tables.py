@@ -101,6 +101,7 @@ def test_keepalive_parameters_become_socket_options(query, expected):
         ("a/d?pool_size=0", "pool_size is '0'"),
         ("a/d?pool_size=many", "pool_size is 'many'"),
         ("a/d?vacuum=no", "vacuum .* must be true or false, not 'no'"),
+        ("a/d?keepalives=true", "keepalives .* must be 1 or 0$"),
         ("a/d?timeout=2147483648", "timeout .* must be a number"),
         ("a/d?min_protocol_version=3.2", "only protocol 3.0"),
         ("a/d?target_session_attrs=standby", "'standby'.* use any, primary or read-write$"),

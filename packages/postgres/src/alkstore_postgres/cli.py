@@ -16,12 +16,17 @@ from alkstore_core.support.urls import without_secrets
 from alkstore_postgres._connection.dedicated import connect_like
 from alkstore_postgres._connection.hosts import check_server
 from alkstore_postgres._connection.pool import own_engine
-from alkstore_postgres._connection.urls import apply_url_options, describe, places
+from alkstore_postgres._connection.urls import (
+    apply_url_options,
+    describe,
+    places,
+    with_store_schema,
+)
 from alkstore_postgres._indexes import build_indexes, has_all_indexes
 from alkstore_postgres._other_servers import naming_other_servers
 from alkstore_postgres._schema import LOCK_TIMEOUT, ensure_schema, is_known, revision_of
 from alkstore_postgres.migrations import VERSION_TABLE, as_sql, head, scripts
-from alkstore_postgres.opts import PostgresOpts
+from alkstore_postgres.opts import DEFAULT_SCHEMA, PostgresOpts
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -47,7 +52,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         opts = PostgresOpts(schema=parsed.schema)
         if parsed.command == "sql":
-            print(_sql(parsed.schema, parsed.since), end="")  # noqa: T201 - command output
+            # The script must be for the same schema as the other commands.
+            if "store_schema" in (url := os.environ.get(URL, "")):
+                opts = with_store_schema(url, opts)
+            print(_sql(opts.schema, parsed.since), end="")  # noqa: T201 - command output
             return OK
         opts = attrs.evolve(opts, connect_timeout=parsed.timeout)
         return asyncio.run(_online(parsed.command, parsed.url, opts))
@@ -68,7 +76,11 @@ def _parser() -> argparse.ArgumentParser:
         epilog="Exit status: 0 done, 1 the schema is not at the newest revision (check), 2 failed.",
     )
     shared = _Parser(add_help=False)
-    shared.add_argument("--schema", default="alkstore", help="schema name (default: alkstore)")
+    shared.add_argument(
+        "--schema",
+        default=DEFAULT_SCHEMA,
+        help="schema name (default: the URL's store_schema, or else alkstore)",
+    )
     online = _Parser(add_help=False)
     online.add_argument(
         "--url",

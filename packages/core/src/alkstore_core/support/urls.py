@@ -22,7 +22,7 @@ _PUBLIC_PARAMETERS: Final = frozenset(
     {"application_name", "dbname", "host", "hostaddr", "port", "role", "schema", "service", "user"}
     | {"connect_timeout", "pgbouncer", "poll_interval", "pool_size", "timeout", "vacuum"}
     | {"channel_binding", "mode", "sslmode", "sslrootcert", "target_session_attrs"}
-    | {"foreign_keys", "uri"}
+    | {"foreign_keys", "store_schema", "uri"}
 )
 _KNOWN_PARAMETERS: Final = _PUBLIC_PARAMETERS | SECRET_PARAMETERS
 

@@ -26,7 +26,7 @@ _KEYWORDS: Final = frozenset(
     | {"connect_timeout", "tcp_user_timeout", "target_session_attrs", "load_balance_hosts"}
     | {"keepalives", "keepalives_count", "keepalives_idle", "keepalives_interval"}
     | {"min_protocol_version", "max_protocol_version"}
-    | {"listen_url", "pgbouncer", "poll_interval", "pool_size", "vacuum"}
+    | {"listen_url", "pgbouncer", "poll_interval", "pool_size", "store_schema", "vacuum"}
 )
 
 

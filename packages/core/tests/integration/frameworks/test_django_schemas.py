@@ -1,0 +1,92 @@
+"""A Django project chooses its store's schema, and `migrate` warns one that should."""
+
+import os
+import subprocess
+import sys
+from urllib.parse import urlsplit
+
+import pytest
+
+pytestmark = [pytest.mark.slow, pytest.mark.preloaded("django")]
+
+PATH = "D['OPTIONS'] = {'options': '-c search_path=live,public'}\n"
+CHOSEN = "ALKSTORE = {'OPTIONS': {'store_schema': %r}}\n"
+SIGNAL = """
+from django.db.backends.signals import connection_created
+def connected(connection, **_):
+    connection.cursor().execute("SET search_path = live, public")
+connection_created.connect(connected)
+"""
+ROUTER = "DATABASE_ROUTERS = [object()]\n"
+TENANTS = "INSTALLED_APPS += ['django_tenants']\n"
+TESTS = """
+from django.db import connection
+from django.test import TestCase, TransactionTestCase
+from alkstore_core.django import app
+from alkstore_core.fleet import Fleet
+
+class Both:
+    async def test_1(self):
+        async with app.async_store.open() as store:
+            await store.queue("plain").enqueue(1)
+            self.assertEqual(1, (await Fleet(store).stats("plain")).ready)
+
+    test_2 = test_1
+
+    def test_0_commit_on_another_connection(self):
+        app.store.queue("plain").enqueue(1)
+        connection.cursor().execute('SELECT FROM "Live ""jobs"" 1%".__alkstore_jobs')
+
+class A(Both, TestCase): ...
+class B(Both, TransactionTestCase): ...
+"""
+
+
+@pytest.fixture
+def manage(postgres_url, tmp_path):
+    """Run a management command with further settings, and return its output."""
+    parts = urlsplit(postgres_url)
+    database = {"NAME": parts.path[1:], "USER": parts.username, "PASSWORD": parts.password}
+    database |= {"ENGINE": "django.db.backends.postgresql"}
+    database |= {"HOST": parts.hostname, "PORT": parts.port}
+
+    def manage(settings, *arguments):
+        base = f"INSTALLED_APPS = ['alkstore_core.django']\nD = {database!r}\n"
+        (tmp_path / "settings.py").write_text(f"{base}DATABASES = {{'default': D}}\n{settings}")
+        done = subprocess.run(
+            [sys.executable, "-m", "django", *arguments],
+            cwd=tmp_path,
+            env=os.environ | {"DJANGO_SETTINGS_MODULE": "settings"},
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+        assert 0 == done.returncode, done.stderr
+        return done.stdout + done.stderr
+
+    return manage
+
+
+@pytest.mark.parametrize(
+    ("settings", "warns"),
+    [
+        pytest.param("", False, id="default"),
+        pytest.param(PATH, True, id="own_path"),
+        pytest.param(SIGNAL, True, id="set_on_connect"),
+        pytest.param(SIGNAL + ROUTER, False, id="set_for_a_tenant"),
+        pytest.param(PATH + ROUTER, True, id="own_path_and_router"),
+        pytest.param(PATH + TENANTS, False, id="django_tenants"),
+        pytest.param(PATH + CHOSEN % "alkstore", False, id="confirmed"),
+        pytest.param(PATH + CHOSEN % "", True, id="unset_variable"),
+    ],
+)
+def test_migrate_warns_a_project_with_its_own_search_path(manage, tmp_path, settings, warns):
+    """The warning needs a path of the project's own, and no choice of `store_schema`."""
+    (tmp_path / "django_tenants.py").touch()  # Only its presence in INSTALLED_APPS matters.
+    assert warns == ("run each other's jobs" in manage(settings, "migrate"))
+
+
+def test_tests_start_with_an_empty_store_in_the_chosen_schema(manage, tmp_path):
+    """What one test writes, on its own connection or the store's, is gone in the next."""
+    (tmp_path / "test_jobs.py").write_text(TESTS)
+    assert "Ran 6 tests" in manage(CHOSEN % 'Live "jobs" 1%', "test", "--noinput")

@@ -1,0 +1,2 @@
+-- SEARCH_PATH
+SELECT current_setting('search_path');
