@@ -12,6 +12,7 @@ import asyncpg
 import pytest
 from pgbouncer import PgBouncer
 from proxy import Proxy
+from roles import Roles
 from server import GIVEN_SERVER, Cluster, Databases
 
 from alkstore_core import open_store
@@ -89,6 +90,24 @@ def own_server(cluster):
     yield server
     server.stop(signal.SIGQUIT)  # Skip the shutdown checkpoint.
     shutil.rmtree(server.data)
+
+
+@pytest.fixture(scope="session")
+def password_server(cluster):
+    """A server that asks every role but `postgres` for its password."""
+    server = cluster.server()
+    rules = "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n"
+    (server.data / "pg_hba.conf").write_text(rules)
+    server.restart()
+    yield server
+    server.stop(signal.SIGQUIT)  # Skip the shutdown checkpoint.
+
+
+@pytest.fixture
+def roles(password_server):
+    """A database on that server with two new roles; see `Roles`."""
+    with contextlib.closing(Databases(password_server.url)) as databases, databases.empty() as url:
+        yield Roles(url)
 
 
 @pytest.fixture

@@ -12,7 +12,9 @@ from typing import TYPE_CHECKING, Any, Final
 
 import asyncpg
 
+from alkstore_core.support.urls import hiding_locals
 from alkstore_postgres._connection.hosts import Connection, Servers
+from alkstore_postgres._connection.logins import Logins
 from alkstore_postgres._connection.urls import describe
 
 if TYPE_CHECKING:
@@ -52,6 +54,7 @@ class Connector:
         named = {} if name is None else {"application_name": name}
         self._describe = describe(url)
         self._condition = _APPLIED if settings else "true"
+        self._logins = Logins(url, timeout)
         self._direct = None
         if settings is not None:
             self._direct = Servers(url, timeout=timeout, server_settings={**named, **settings})
@@ -66,17 +69,21 @@ class Connector:
 
     async def connect(self) -> Connection:
         """Open a connection. Its `is_direct` says whether the settings apply."""
-        if self._direct is not None and (direct := await self._try_direct(self._direct)):
+        with hiding_locals():
+            return await self._logins.connect(self._connect)
+
+    async def _connect(self, login: str) -> Connection:
+        if self._direct is not None and (direct := await self._try_direct(self._direct, login)):
             return direct
-        connection = await self._pooled.connect()
+        connection = await self._pooled.connect(login)
         if self._direct is not None:
             _log.info("the %s is behind a connection pooler", self._describe)
             self._direct = None
         return connection
 
-    async def _try_direct(self, servers: Servers) -> Connection | None:
+    async def _try_direct(self, servers: Servers, login: str) -> Connection | None:
         try:
-            connection = await servers.connect()
+            connection = await servers.connect(login)
         except asyncpg.FeatureNotSupportedError:  # RDS Proxy
             return None
         except Exception as error:
