@@ -133,7 +133,7 @@ class Store:
 
         async def attach() -> WakeReceiver:
             self._runtime.session()
-            subscription = await self._runtime.engine.signals.subscribe(Topic("channel", name))
+            subscription = await self._runtime.subscribe(Topic("channel", name))
             return WakeReceiver(self._runtime, subscription, stop, name)
 
         return Attaching(attach)

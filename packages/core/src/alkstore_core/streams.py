@@ -152,7 +152,7 @@ class StreamHandle:
     async def _attach(self, consumer: str, stop: StopToken | None, after: int = 0) -> EventReceiver:
         """Subscribe after the consumer's saved offset, or after `after` for `NO_CONSUMER`."""
         self._runtime.session()
-        subscription = await self._runtime.engine.signals.subscribe(Topic("stream", self._name))
+        subscription = await self._runtime.subscribe(Topic("stream", self._name))
         try:
             position = after if consumer == NO_CONSUMER else await self.get_offset(consumer)
         except BaseException:

@@ -49,6 +49,7 @@ class _Runtime(Protocol):
 
     def session(self) -> Session: ...
     def monotonic(self) -> float: ...
+    async def subscribe(self, topic: Topic) -> Subscription: ...
     async def sleep_since(self, start: float, seconds: int) -> None: ...
 
 
@@ -104,7 +105,7 @@ class QueueWakes(Hub):
         subscription = self.attach(topic)
         try:
             if topic not in self._forwarders:
-                source = await self._runtime.engine.signals.subscribe(topic)
+                source = await self._runtime.subscribe(topic)
                 self._forward(topic, source)
         except BaseException:
             subscription.close()

@@ -63,7 +63,7 @@ def test_app_works_under_the_test_runner_and_leaves_no_file(run, tmp_path):
     under `django test --parallel`. No database file is left behind, because the App uses only
     Django's test database.
     """
-    assert "Ran 26 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
+    assert "Ran 28 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
     assert [] == list(tmp_path.iterdir())
 
 
@@ -75,7 +75,7 @@ def test_runner_can_drop_a_database_that_a_store_has_used(run):
     those tests open an alkstore store. The store's connections do not prevent Django from dropping
     its test database at the end.
     """
-    assert "Ran 13 tests" in run("django", "test", "shop.app_cases.RolledBack")
+    assert "Ran 14 tests" in run("django", "test", "shop.app_cases.RolledBack")
 
 
 @pytest.mark.repeat_on("sqlite")

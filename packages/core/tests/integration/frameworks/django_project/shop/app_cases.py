@@ -9,6 +9,7 @@ from django.test import TestCase, TransactionTestCase
 
 from alkstore_core import DatabaseError, InvalidArgument, ManualClock, current_job
 from alkstore_core.django import app
+from alkstore_core.fleet import Fleet
 from alkstore_core.sync import SyncStore
 from alkstore_mem import MemStore
 from alkstore_mem.testing import assert_enqueued, drain
@@ -24,6 +25,17 @@ def diary(count: int) -> None:
     job.on_cancel(write.bind("closed"))
     job.call_sync("write", write.bind(job.receive_sync("entries", str)))
     job.continue_with(diary.bind(count + 1))
+
+
+@app.task
+async def relay() -> None:
+    """Enqueue two plain messages, and note how many there are."""
+    async with app.async_store.open() as store:
+        await store.queue("relayed").enqueue(1)
+        async with store.transaction() as tx:
+            await tx.enqueue_tx("relayed", 2)
+        stats = await Fleet(store).stats("relayed")
+    await Note.objects.acreate(text=f"ready: {stats.ready}")
 
 
 class Cases:
@@ -147,6 +159,12 @@ class Cases:
         tx = app.store.join(connection)
         tx.enqueue_tx("plain", "tea")
         assert ["TEA"] == [each.result for each in drain(tx, "plain", lambda text: text.upper())]
+
+    def test_a_drained_job_opens_the_store(self):
+        """Under `drain`, `app.async_store.open()` gives a job the test's connection."""
+        relay.enqueue_sync()
+        drain(app)
+        assert ["ready: 2"] == notes()
 
     def test_bad_settings(self):
         """An unknown key or invalid value in `ALKSTORE` raises `ImproperlyConfigured` with its
