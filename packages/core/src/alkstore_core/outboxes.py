@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 import inspect
+import logging
 from typing import TYPE_CHECKING, Any, Protocol, final
 
+from alkstore_core._policy.error_text import storable_error
 from alkstore_core._store import requests
 from alkstore_core.errors import DatabaseError
 from alkstore_core.queues import JobSource
 from alkstore_core.support.failed_writes import commits_in_steps
+from alkstore_core.support.logs import LOOP_LOGGER, job_event
 from alkstore_core.support.names import backing_queue
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.values import EnqueueOpts
+    from alkstore_core.values import EnqueueOpts, Job
+
+_log = logging.getLogger(LOOP_LOGGER)
 
 
 class Delivery(Protocol):
@@ -71,7 +76,9 @@ class Outbox:
         """Claim and deliver one message. Return `True` if there was one, even if delivery failed.
 
         The message is acknowledged if `delivery` returns and retried with backoff if it raises,
-        unless `delivery` settled the handle itself. If it is cancelled, the message stays claimed.
+        unless `delivery` settled the handle itself. Its error is logged as a warning. If it is
+        cancelled, the message stays claimed.
+
         There is no automatic heartbeat: a delivery that takes longer than 60 s must call
         `heartbeat`, or the message may be delivered twice. A plain function runs on the event loop.
 
@@ -90,6 +97,7 @@ class Outbox:
                 await delivered
                 delivered = None
         except Exception as error:  # noqa: BLE001 - any failure is retried.
+            log_failed_delivery(self._name, handle.job, error, settled=handle.settled)
             if not handle.settled:
                 await handle.retry(error)
             return True
@@ -104,3 +112,21 @@ class Outbox:
         if not handle.settled:
             await handle.ack()
         return True
+
+
+def log_failed_delivery(outbox: str, job: Job, error: Exception, *, settled: bool) -> None:
+    """Log the error of a delivery in `run_once`, as a worker logs that of a handler."""
+    if settled:
+        text = "outbox %r: job %d raised after it was settled"
+        extra = job_event("job.raised_late", job, outcome="settled")
+        _log.warning(text, outbox, job.id, exc_info=error, extra=extra)
+        return
+    is_dead, message = job.attempts >= job.max_attempts, storable_error(error)
+    outcome = "dead" if is_dead else "retried"
+    _log.warning(
+        "outbox %r: job %d failed (attempt %d of %d), %s: %s",
+        *(outbox, job.id, job.attempts, job.max_attempts),
+        *("marked as dead" if is_dead else "retrying later", message),
+        exc_info=error,
+        extra=job_event("job.failed", job, outcome=outcome, error=message),
+    )

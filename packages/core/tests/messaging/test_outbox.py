@@ -204,3 +204,37 @@ def test_backing_queue_cannot_enqueue(store):
     assert isinstance(outbox, Outbox)
     assert type(outbox.backing) is JobSource
     assert not hasattr(outbox.backing, "enqueue")
+
+
+async def test_each_failed_delivery_is_logged(outbox, clock, caplog):
+    """A delivery always raises. Each attempt logs the error and what becomes of the message."""
+    error = OSError("no route")
+
+    async def fail(_):
+        raise error
+
+    number = await outbox.enqueue(1)
+    while await outbox.run_once("w", fail):
+        await clock.advance(3600)
+
+    first, *_, last = caplog.records
+    start = f"outbox 'mail': job {number} failed"
+    assert f"{start} (attempt 1 of 5), retrying later: OSError: no route" == first.message
+    assert f"{start} (attempt 5 of 5), marked as dead: OSError: no route" == last.message
+    assert ("retried", "dead") == (first.outcome, last.outcome)
+    logged = [(r.levelname, r.event_name, r.outbox, r.exc_info[1]) for r in caplog.records]
+    assert [("WARNING", "alkstore.job.failed", "mail", error)] * 5 == logged
+
+
+async def test_an_error_after_settling_is_logged_without_a_retry(outbox, caplog):
+    """A delivery acknowledges its message and then raises. The log does not promise a retry."""
+
+    async def fail(handle):
+        await handle.ack()
+        raise OSError
+
+    await outbox.enqueue(1)
+    await outbox.run_once("w", fail)
+
+    logged = [(record.event_name, record.exc_info[0]) for record in caplog.records]
+    assert [("alkstore.job.raised_late", OSError)] == logged

@@ -140,3 +140,14 @@ def test_inspection_and_maintenance_methods_work_synchronously(blocking):
     assert 1 == stream.trim_to(1)
     assert (["q"], ["s"]) == (blocking.queues(), blocking.streams())
     assert [] == blocking.diagnose()
+
+
+def test_a_failed_delivery_is_logged(blocking, caplog):
+    """A delivery raises in `SyncOutbox.run_once`, which logs the error."""
+    outbox = blocking.outbox("o")
+    outbox.enqueue(1)
+
+    outbox.run_once("w", lambda handle: handle["to"])
+
+    logged = [(record.event_name, record.exc_info[0]) for record in caplog.records]
+    assert [("alkstore.job.failed", TypeError)] == logged

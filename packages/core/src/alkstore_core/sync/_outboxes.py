@@ -6,6 +6,7 @@ import inspect
 from typing import TYPE_CHECKING, Any, Protocol, final
 
 from alkstore_core.errors import DatabaseError
+from alkstore_core.outboxes import log_failed_delivery
 from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.sync._queues import SyncJobSource
 
@@ -53,8 +54,8 @@ class SyncOutbox:
         """Claim one message and try to deliver it. Return false if none was ready.
 
         `delivery` runs in the calling thread. Unless it settles the handle itself, the message is
-        acknowledged if it returns and retried with backoff if it raises. An interrupted delivery
-        leaves the message claimed.
+        acknowledged if it returns and retried with backoff if it raises. Its error is logged as a
+        warning. An interrupted delivery leaves the message claimed.
 
         Raises:
             InvalidName: The worker id is not valid.
@@ -68,6 +69,7 @@ class SyncOutbox:
         try:
             delivered = delivery(handle)
         except Exception as error:  # noqa: BLE001 - any failure is retried.
+            log_failed_delivery(self.name, handle.job, error, settled=handle.settled)
             if not handle.settled:
                 handle.retry(error)
             return True
