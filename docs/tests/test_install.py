@@ -46,7 +46,9 @@ def test_the_readmes_install_commands_work(source, tmp_path):
         *(body for _, _, body in fences(README, "bash") if body.startswith("python ")),
     ]
     # Without the prebuilt wheels, which would hide a missing URL.
-    environment = installing(tmp_path) | {"PIP_FIND_LINKS": "", "REPO": checkout.as_uri()}
+    # Python 3.11's pip accepts `NAME @ URL` only with a host.
+    repo = checkout.as_uri().replace("file://", "file://localhost")
+    environment = installing(tmp_path) | {"PIP_FIND_LINKS": "", "REPO": repo}
     environment |= {"GIT_CONFIG_GLOBAL": "/dev/null"}
     command = ["bash", "-ec", "\n".join(steps)]
     printed = subprocess.check_output(command, cwd=tmp_path, env=environment, text=True)

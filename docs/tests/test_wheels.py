@@ -225,7 +225,8 @@ def test_the_command_asks_for_the_missing_cli_extra(alone):
     script = alone("alkstore-core").with_name("alkstore")
     done = subprocess.run([script, "status"], check=False, capture_output=True, text=True)
     assert done.returncode == 2
-    assert done.stderr == "alkstore needs the extra `cli`: pip install 'alkstore-core[cli]'\n"
+    advice = "install alkstore-core[cli] from the same source as alkstore-core"
+    assert done.stderr == f"alkstore needs the extra `cli`: {advice}\n"
 
 
 @pytest.fixture(scope="module")

@@ -22,6 +22,7 @@ class MetricsPage:
         try:
             from alkstore_core.prometheus._scrape import Scraper  # noqa: PLC0415 - optional.
         except ModuleNotFoundError:
-            return 501, PLAIN, "/metrics needs an extra: pip install 'alkstore-core[prometheus]'\n"
+            advice = "install alkstore-core[prometheus] from the same source as alkstore-core"
+            return 501, PLAIN, f"/metrics needs an extra: {advice}\n"
         self._scraper = self._scraper or Scraper(self._openers)
         return await self._scraper.answer()

@@ -94,13 +94,14 @@ def _entry(scheme: str) -> EntryPoint:
             return entry
     if family in KNOWN:
         raise DatabaseError(
-            f"the engine for {family!r} is not installed: pip install {KNOWN[family]}"
+            f"the engine for {family!r} is not installed: install {KNOWN[family]} "
+            "from the same source as alkstore-core"
         )
     names = sorted({entry.name for entry in installed})
-    known = ", ".join(f"{name} (pip install {package})" for name, package in KNOWN.items())
+    known = ", ".join(f"{name} ({package})" for name, package in KNOWN.items())
     raise InvalidArgument(
         f"no engine supports this URL's scheme; installed: {', '.join(names) or 'none'}; "
-        f"available: {known}"
+        f"available from the same source as alkstore-core: {known}"
     )
 
 

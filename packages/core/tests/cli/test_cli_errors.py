@@ -25,7 +25,7 @@ HOST = "postgresql://me:hunter2@host/db"
 @pytest.mark.parametrize("missing", ["click", "rich"])
 def test_a_missing_cli_extra_prints_the_install_command(missing):
     """If click or rich is not installed, the `alkstore` command exits with status 2. It prints a
-    `pip install` command for the `cli` extra on stderr.
+    advice to install the `cli` extra on stderr.
     """
     code = (
         f"import sys; sys.modules[{missing!r}] = None; from alkstore_core.cli import main; main()"
@@ -34,14 +34,15 @@ def test_a_missing_cli_extra_prints_the_install_command(missing):
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
 
     assert (2, "") == (done.returncode, done.stdout)
-    assert "alkstore needs the extra `cli`: pip install 'alkstore-core[cli]'\n" == done.stderr
+    advice = "install alkstore-core[cli] from the same source as alkstore-core"
+    assert f"alkstore needs the extra `cli`: {advice}\n" == done.stderr
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("missing", ["jinja2", "starlette", "uvicorn"])
 def test_a_missing_web_extra_prints_the_install_command(missing):
     """If a library of the `web` extra is not installed, `alkstore web` exits with status 2, and
-    prints a `pip install` command for that extra. It reports this even if the database URL is
+    prints how to install that extra. It reports this even if the database URL is
     missing too.
     """
     code = (
@@ -53,8 +54,8 @@ def test_a_missing_web_extra_prints_the_install_command(missing):
 
     assert (2, "") == (done.returncode, done.stdout)
     assert (
-        "Error: alkstore web needs the extra `web`: pip install 'alkstore-core[cli,web]'\n"
-        == done.stderr
+        "Error: alkstore web needs the extra `web`: install alkstore-core[cli,web] "
+        "from the same source as alkstore-core\n" == done.stderr
     )
 
 

@@ -382,5 +382,5 @@ def test_a_missing_telemetry_library_names_the_extra_to_install():
     """
     command = [sys.executable, "-c", MISSING]
     done = subprocess.run(command, capture_output=True, check=True, text=True)
-    assert "pip install 'alkstore-core[otel]'" in done.stdout
-    assert "pip install 'alkstore-core[prometheus]'" in done.stdout
+    assert "install alkstore-core[otel]" in done.stdout
+    assert "install alkstore-core[prometheus]" in done.stdout

@@ -260,13 +260,13 @@ async def test_a_shard_that_is_down_does_not_hide_the_others(store):
 
 async def test_the_metrics_page_names_the_missing_extra(monkeypatch):
     """When `prometheus_client` is not installed, a request for Prometheus metrics gets a 501
-    response. Its body gives the pip command that installs `alkstore-core[prometheus]`.
+    response. Its body says to install `alkstore-core[prometheus]`.
     """
     for name in [name for name in sys.modules if name.startswith("alkstore_core.prometheus")]:
         monkeypatch.delitem(sys.modules, name)
     monkeypatch.setitem(sys.modules, "prometheus_client", None)
     status, _, text = await MetricsPage({}).answer()
-    assert (501, True) == (status, "pip install 'alkstore-core[prometheus]'" in text)
+    assert (501, True) == (status, "install alkstore-core[prometheus]" in text)
 
 
 async def test_the_app_answers_the_asgi_lifespan_protocol(store):

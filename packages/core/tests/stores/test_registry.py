@@ -62,12 +62,12 @@ def test_scheme_chooses_the_engine(installed, clock, scheme, url):
 @pytest.mark.parametrize(
     ("url", "advice"),
     [
-        ("sqlite:///app.db", "pip install alkstore-sqlite"),
-        (f"postgresql://u:{SECRET}@h/db", "pip install alkstore-postgres"),
-        (f"postgresql+psycopg://u:{SECRET}@h/db", "pip install alkstore-postgres"),
-        ("mem:", "pip install alkstore-mem"),
+        ("sqlite:///app.db", "install alkstore-sqlite"),
+        (f"postgresql://u:{SECRET}@h/db", "install alkstore-postgres"),
+        (f"postgresql+psycopg://u:{SECRET}@h/db", "install alkstore-postgres"),
+        ("mem:", "install alkstore-mem"),
         (f"mysql://u:{SECRET}@h/db", "no engine supports this URL's scheme; installed: none"),
-        (f"postgres://u:{SECRET}@h/db", "pip install alkstore-postgres"),
+        (f"postgres://u:{SECRET}@h/db", "install alkstore-postgres"),
         (f"{SECRET}:x@h", "no engine supports"),
         (f"u{SECRET}@h/db", "must start with a scheme"),
         ("", "must start with a scheme"),
@@ -75,7 +75,7 @@ def test_scheme_chooses_the_engine(installed, clock, scheme, url):
 )
 def test_a_missing_engines_error_names_the_package_to_install(installed, url, advice):
     """`open_store` is given a Postgres URL, but the Postgres engine is not installed. The error
-    says "pip install alkstore-postgres" and does not reveal the URL's password. Other cases check
+    says "install alkstore-postgres" and does not reveal the URL's password. Other cases check
     the advice for other schemes and for malformed URLs.
     """
     with pytest.raises(DatabaseError) as caught:

@@ -39,7 +39,8 @@ def __getattr__(name: str) -> type:
         try:
             from alkstore_localstores.client import LocalHttpQueue  # noqa: PLC0415
         except ModuleNotFoundError as error:
-            message = f"{name} needs the extra: pip install 'alkstore-localstores[http]'; {error}"
+            advice = "install alkstore-localstores[http] from the same source as alkstore-core"
+            message = f"{name} needs the extra: {advice}; {error}"
             raise ModuleNotFoundError(message, name=error.name) from error
         return LocalHttpQueue
     message = f"module {__name__!r} has no attribute {name!r}"

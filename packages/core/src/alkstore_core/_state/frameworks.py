@@ -39,7 +39,9 @@ CANVAS_NOTES: Final = {
 The effects depend on the result backend and on the chord's other tasks, which tools cannot see.
 """
 
-_INSTALL: Final = "install alkstore-celery where this tool runs"
+_INSTALL: Final = (
+    "install alkstore-celery where this tool runs, from the same source as alkstore-core"
+)
 
 
 class TaskCall(NamedTuple):

@@ -21,7 +21,10 @@ def main() -> None:
         try:
             importlib.import_module(name)
         except ImportError:
-            sys.stderr.write("alkstore needs the extra `cli`: pip install 'alkstore-core[cli]'\n")
+            sys.stderr.write(
+                "alkstore needs the extra `cli`: install alkstore-core[cli] "
+                "from the same source as alkstore-core\n"
+            )
             sys.exit(2)
     try:
         from alkstore_core.cli._root import root  # noqa: PLC0415 - it imports what may be missing.

@@ -25,7 +25,8 @@ try:
     from alkstore_core.web._places import Place, directory
 except ModuleNotFoundError as error:
     raise ImproperlyConfigured(
-        f"the status page needs {error.name}: pip install 'alkstore-core[django,web]'"
+        f"the status page needs {error.name}: install alkstore-core[django,web] "
+        "from the same source as alkstore-core"
     ) from error
 
 if TYPE_CHECKING:

@@ -11,7 +11,8 @@ try:
     import opentelemetry.trace  # noqa: F401 - fail early with an installation hint.
 except ModuleNotFoundError as _missing:
     raise ModuleNotFoundError(
-        "alkstore_core.otel needs OpenTelemetry's API: pip install 'alkstore-core[otel]'",
+        "alkstore_core.otel needs OpenTelemetry's API: install alkstore-core[otel] "
+        "from the same source as alkstore-core",
         name=_missing.name,
     ) from _missing
 

@@ -9,7 +9,7 @@ try:
 except ModuleNotFoundError as _missing:
     raise ModuleNotFoundError(
         "alkstore_core.prometheus needs Prometheus' client: "
-        "pip install 'alkstore-core[prometheus]'",
+        "install alkstore-core[prometheus] from the same source as alkstore-core",
         name=_missing.name,
     ) from _missing
 

@@ -86,7 +86,7 @@ async def _serve(options: argparse.Namespace) -> None:
         raise LocalStoreError(
             BINDING_SETUP_FAILED,
             f"queues cannot be served: {error}",
-            hint="pip install 'alkstore-localstores[http]'",
+            hint="install alkstore-localstores[http] from the same source as alkstore-core",
         ) from error
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
 

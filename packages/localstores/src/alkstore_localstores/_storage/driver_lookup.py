@@ -19,7 +19,7 @@ def find(name: Any) -> Dbapi:
             raise LocalStoreError(
                 BINDING_SETUP_FAILED,
                 f"driver 'turso' cannot be loaded: {error}",
-                hint="pip install 'alkstore-localstores[turso]'",
+                hint="install alkstore-localstores[turso] from the same source as alkstore-core",
             ) from error
         return TursoDbapi()
     raise LocalStoreError(

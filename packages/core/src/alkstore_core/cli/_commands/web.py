@@ -73,7 +73,8 @@ def web(
         from alkstore_core.web._server import check_access, serve_app  # noqa: PLC0415 - optional.
     except ModuleNotFoundError:
         raise NotInstalled(
-            "alkstore web needs the extra `web`: pip install 'alkstore-core[cli,web]'"
+            "alkstore web needs the extra `web`: install alkstore-core[cli,web] "
+            "from the same source as alkstore-core"
         ) from None
     token = os.environ.get(TOKEN) or None
     if token_file is not None:

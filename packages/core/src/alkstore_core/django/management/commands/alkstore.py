@@ -36,7 +36,9 @@ class Command(BaseCommand):
         try:
             from alkstore_core.cli._root import root  # noqa: PLC0415 - needs the extra
         except ImportError as error:
-            raise CommandError(f"{error}; pip install 'alkstore-core[django]'") from error
+            raise CommandError(
+                f"{error}; install alkstore-core[django] from the same source as alkstore-core"
+            ) from error
         if (url := database_url()) == IN_MEMORY:
             raise CommandError("the database is in memory; in a test, run jobs with drain(app)")
         arguments = _without_django_options(args) or ["--help"]
