@@ -8,6 +8,7 @@ log record, which it does before it takes a handler's lock.
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import threading
 import time
@@ -69,7 +70,9 @@ class Interrupter:
             _waiting[thread] = self
         if not self._try_to_raise(thread):
             name = "alkstore-interrupt"
-            threading.Thread(target=self._retry, args=(thread,), name=name, daemon=True).start()
+            # Without a thread to spare, the function is interrupted at its next log record.
+            with contextlib.suppress(RuntimeError):
+                threading.Thread(target=self._retry, args=(thread,), name=name, daemon=True).start()
         return True
 
     def disarm(self) -> bool:
