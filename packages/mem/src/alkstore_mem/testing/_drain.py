@@ -44,6 +44,7 @@ def drain(
     collect_errors: bool = False,
     limit: int = 1000,
     replay: bool | None = None,
+    queue_schedules: bool = False,
 ) -> Any: ...
 @overload
 def drain(
@@ -54,6 +55,7 @@ def drain(
     collect_errors: bool = False,
     limit: int = 1000,
     replay: bool | None = None,
+    queue_schedules: bool = False,
 ) -> Coroutine[Any, Any, list[Handled]]: ...
 @overload
 def drain(
@@ -64,6 +66,7 @@ def drain(
     collect_errors: bool = False,
     limit: int = 1000,
     replay: bool | None = None,
+    queue_schedules: bool = False,
 ) -> list[Handled]: ...
 @overload
 def drain(
@@ -75,6 +78,7 @@ def drain(
     collect_errors: bool = False,
     limit: int = 1000,
     replay: bool | None = None,
+    queue_schedules: bool = False,
 ) -> Coroutine[Any, Any, list[Handled]]: ...
 @overload
 def drain(
@@ -86,6 +90,7 @@ def drain(
     collect_errors: bool = False,
     limit: int = 1000,
     replay: bool | None = None,
+    queue_schedules: bool = False,
 ) -> Coroutine[Any, Any, list[Handled]]: ...
 @overload
 def drain(
@@ -97,6 +102,7 @@ def drain(
     collect_errors: bool = False,
     limit: int = 1000,
     replay: bool | None = None,
+    queue_schedules: bool = False,
 ) -> list[Handled]: ...
 @overload
 def drain(
@@ -108,6 +114,7 @@ def drain(
     collect_errors: bool = False,
     limit: int = 1000,
     replay: bool | None = None,
+    queue_schedules: bool = False,
 ) -> list[Handled]: ...
 def drain(
     store: Store
@@ -125,6 +132,7 @@ def drain(
     collect_errors: bool = False,
     limit: int = 1000,
     replay: bool | None = None,
+    queue_schedules: bool = False,
 ) -> Coroutine[Any, Any, list[Handled]] | list[Handled]:
     """Run jobs one at a time until none is ready, and return the attempts.
 
@@ -147,6 +155,7 @@ def drain(
         limit: The most attempts to run.
         replay: Replay workflows as they go, and compare the arguments of their steps. The extra
             runs are not returned. Default: only those that `App.workflow` has defined.
+        queue_schedules: Also enqueue the jobs of the store's `@every` schedules as they come due.
 
     Raises:
         WorkflowHeld: A workflow has broken one of its rules.
@@ -159,7 +168,8 @@ def drain(
     check_number("limit", limit)
     span = advance if isinstance(advance, bool) else whole_seconds(advance or 0)
     check_number("advance", 0 if isinstance(span, bool) else span)
-    options = Options(span, collect_errors, limit, None if replay is None else bool(replay))
+    replay = None if replay is None else bool(replay)
+    options = Options(span, collect_errors, limit, replay, queue_schedules)
     if is_task(store):
         store = TaskCalls(store).carrier
     if is_task(queue):

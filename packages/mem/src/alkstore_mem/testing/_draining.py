@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from attrs import Factory, define, frozen
 
 from alkstore_core import DatabaseError, Job, ManualClock, Store
-from alkstore_core.testing_support import Rehearsal, error_of
+from alkstore_core.testing_support import Rehearsal, error_of, fire_queue_schedules
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -53,6 +53,7 @@ class Options(NamedTuple):
     collect_errors: bool
     limit: int
     replay: bool | None = False
+    queue_schedules: bool = False
 
     def clock(self, store: Store) -> ManualClock | None:
         """Return the store's `ManualClock` if `advance` is set, otherwise `None`."""
@@ -96,7 +97,7 @@ class Draining:
         return self.handled, self.error
 
     async def _run(self) -> BaseException | None:
-        advance, collect_errors, limit, _ = self.options
+        advance, collect_errors, limit, *_ = self.options
         clock = self.options.clock(self.store)
         if self._until is None and clock is not None and advance is not True:
             self._until = clock.now() + advance
@@ -135,6 +136,9 @@ class Draining:
         """Claim a job. While none is ready, advance the clock as far as `advance` allows."""
         while True:
             occurrences = await self.periodic() if self.periodic else []
+            if self.options.queue_schedules:
+                runtime = self.store._runtime  # noqa: SLF001 - the packages are released together
+                occurrences += await fire_queue_schedules(runtime, await self.store.now())
             if run := await self.jobs.claim():
                 return run
             if clock is None:
