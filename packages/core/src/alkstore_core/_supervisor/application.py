@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._app.shard_runner import ShardRunner
+from alkstore_core._job_records.ids import ref_of
 from alkstore_core._state.frameworks import envelope
 from alkstore_core.errors import DatabaseError
 from alkstore_core.overview import overview
@@ -108,7 +109,8 @@ async def log_start(app: App, store: Store, runners: Sequence[Runner], where: st
     try:
         seen = await overview(store)
         ready = [queue for queue in seen.queues if queue.stats.ready]
-        others = [q.name for q in ready if q.kind == "queue" and await _has_messages(store, q.name)]
+        queues = [store.queue(queue.name) for queue in ready if queue.kind == "queue"]
+        firsts = {f"queue {q.name!r}": job for q in queues for job in await q.jobs(limit=1)}
     except DatabaseError as error:
         _log.warning("cannot look for jobs that the App has no handler for: %s", error)
         return
@@ -116,21 +118,19 @@ async def log_start(app: App, store: Store, runners: Sequence[Runner], where: st
     # others may run in another process.
     handled = [f"{kind} {name!r}" for kind, name in app.handled]
     waiting = [f"{queue.kind} {queue.name!r}" for queue in ready]
-    handled += [f"queue {name!r}" for name in others]
+    # A message of another framework is for that framework's workers.
+    handled += [what for what, job in firsts.items() if envelope(job.payload)]
     tasks = app._tasks  # noqa: SLF001 - internal to core.
     names = {*tasks, *(n for t in tasks.values() for n in other_names(t.name, t.function))}
     handled += [f"queue {q.name!r}" for q in seen.queues if split_task_queue(q.name)[0] in names]
     for what in waiting:
         if what not in handled:
-            _log.warning("jobs wait in %s, which the App has no handler for", what)
+            is_task = what in firsts and ref_of(firsts[what])
+            advice = "; if their task is this App's, import its module" if is_task else ""
+            _log.warning("jobs wait in %s, which the App has no handler for%s", what, advice)
     for each in seen.schedules:
         if (what := f"queue {each.queue!r}") not in (*handled, *waiting):
             _log.warning("schedule %r fills %s, which the App has no handler for", each.name, what)
-
-
-async def _has_messages(store: Store, queue: str) -> bool:
-    """Return whether a queue's first job is for the workers of another framework."""
-    return any(envelope(job.payload) for job in await store.queue(queue).jobs(limit=1))
 
 
 def describe(error: BaseException) -> str:

@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from alkstore_core import App
+
 pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 
 APP = """
@@ -130,6 +132,23 @@ def test_a_worker_warns_about_queues_that_it_does_not_serve(do, start, tmp_path,
                 assert line
                 assert "'served'" not in line
         process.kill()
+
+
+def test_a_worker_says_to_import_the_module_of_an_unknown_task(do, start, tmp_path):
+    """A task's job and a plain job wait, and the App has neither. Only the warning about the task
+    says to import its module.
+    """
+    do(lambda store: App(store).task(lambda: None, name="invoice").enqueue())
+    do(lambda store: store.queue("mail").enqueue(1))
+    (tmp_path / "tasks.py").write_text(
+        "from alkstore_core import App\napp = App()\napp.handler('other')(print)\n"
+    )
+
+    _, err = start("worker", "tasks:app", "--burst").communicate()
+
+    warning = "which the App has no handler for"
+    assert f"'invoice', {warning}; if their task is this App's, import its module\n" in err
+    assert f"'mail', {warning}\n" in err
 
 
 def test_a_worker_runs_an_app_until_a_signal(do, start, tmp_path):
