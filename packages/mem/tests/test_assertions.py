@@ -379,3 +379,24 @@ def test_assertions_are_synchronous_on_a_sync_store():
         assert [2] == [event.payload_as(int) for event in assert_published(store, "s")]
         with pytest.raises(AssertionError, match="no job in queue 'q' with payload 3"):
             assert_enqueued(store, "q", 3)
+
+
+@pytest.mark.parametrize("is_empty", [True, False])
+async def test_a_failure_names_an_outbox_with_the_queues_name(store, is_empty):
+    """The job is in an outbox, but the test names a queue. The message says how to look there."""
+    await store.outbox("mail").enqueue(1)
+    if not is_empty:
+        await store.queue("mail").enqueue(2)
+
+    lines = await failure(assert_enqueued(store, "mail", 1))
+
+    assert "outbox 'mail' has jobs; to look there, pass outbox='mail'" == lines[-1]
+
+
+async def test_a_failure_names_a_queue_with_the_outboxs_name(store):
+    """The job is in a queue, but the test names an outbox. The message says how to look there."""
+    await store.queue("mail").enqueue(1)
+
+    lines = await failure(assert_enqueued(store, outbox="mail"))
+
+    assert "queue 'mail' has jobs; to look there, pass queue='mail'" == lines[-1]

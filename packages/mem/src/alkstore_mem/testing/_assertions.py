@@ -27,7 +27,7 @@ from alkstore_mem.testing._subjects import DjangoTask, TaskCalls, is_task, sourc
 from alkstore_mem.testing._validation import check_number
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
+    from collections.abc import Callable, Coroutine, Sequence
     from datetime import datetime, timedelta
 
     from alkstore_core import JobSource
@@ -150,6 +150,7 @@ def assert_enqueued(
     wanted = _given({"payload": payload, **opts})
     where = f"queue {queue!r}" if queue is not None else f"outbox {outbox!r}"
     where = f"task {calls.name!r}" if calls else where
+    hints: list[str] = []
 
     async def fetch(inner: Store) -> tuple[list[Job], list[str]]:
         nonlocal real_time
@@ -165,9 +166,11 @@ def assert_enqueued(
             pairs += calls.aliases(queue) if calls else ()
             jobs = [job for name in pairs for job in await _jobs(inner.queue(name)) if ref_of(job)]
             jobs = sorted([*await _jobs(inner.queue(queue)), *jobs], key=lambda job: job.id)
+            hints.extend(() if calls else _namesake("outbox", queue, await inner.outboxes()))
         else:
             others = [f"outbox {name!r}" for name in await inner.outboxes()]
             jobs = await _jobs(inner.outbox(str(outbox)).backing)
+            hints.extend(_namesake("queue", outbox, await inner.queues()))
         return [job for job in jobs if not calls or calls.owns(decode_payload(job.payload))], others
 
     def read(job: Job) -> dict[str, Any]:
@@ -176,7 +179,14 @@ def assert_enqueued(
         given = zip(("delay", "expires"), times, strict=True)
         return values | {k: int(text) for k, text in given if text and values[k] is not UNKNOWN}
 
-    return _read_and_check(store, fetch, partial(_check_matches, "job", where, wanted, read, count))
+    check = partial(_check_matches, "job", where, wanted, read, count, hints=hints)
+    return _read_and_check(store, fetch, check)
+
+
+def _namesake(kind: str, name: str | None, names: list[str]) -> list[str]:
+    """Return a hint if the test may have mistaken an outbox for a queue, or the reverse."""
+    hint = f"{kind} {name!r} has jobs; to look there, pass {kind}={name!r}"
+    return [hint] if name in names else []
 
 
 def _before_rounding(job: Job, expires: object) -> dict[str, Any]:
@@ -342,6 +352,8 @@ def _check_matches(
     count: int | None,
     there: list[T],
     others: list[str],
+    *,
+    hints: Sequence[str] = (),
 ) -> list[T]:
     __tracebackhide__ = True
     shown = [read(item) for item in there]
@@ -370,7 +382,7 @@ def _check_matches(
             lines.append(f"  and {len(shown) - SHOWN} more")
     else:
         lines.append(f"it is empty; not empty: {', '.join(others) or 'nothing'}")
-    raise AssertionError("\n".join(lines))
+    raise AssertionError("\n".join([*lines, *hints]))
 
 
 def _describe(values: dict[str, Any]) -> str:
