@@ -18,7 +18,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._details.reading import is_selected
 from alkstore_core.headers import is_ref
-from alkstore_core.support.shards import split_id
+from alkstore_core.support.shards import bare_id, split_id
 
 if TYPE_CHECKING:
     from alkstore_core import Store
@@ -43,7 +43,7 @@ def job_id(text: str) -> int | str:
 
     An ID can have a shard name as its prefix, which then selects the command's database.
     """
-    text = _normalized(text.strip())
+    text = _normalized(bare_id(text.strip()))
     if (ctx := click.get_current_context(silent=True)) is not None:
         ctx.meta.setdefault(JOB_IDS, []).append(text)
     if is_ref(stored_ref(text)):

@@ -70,7 +70,13 @@ def public_id(shard: str | None, ref: str) -> str:
     return ref if shard is None else f"{shard}-{ref}"
 
 
+def bare_id(text: object) -> str:
+    """Return a `TaskRef.id` without the parentheses that log lines put around it."""
+    return str(text).strip("()")
+
+
 def split_id(text: str) -> tuple[str | None, str]:
     """Split a `TaskRef.id` into shard and ref. Without a shard prefix, the shard is `None`."""
+    text = bare_id(text)
     match = _ID.fullmatch(text)
     return (None, text) if match is None else (match[1], match[2])

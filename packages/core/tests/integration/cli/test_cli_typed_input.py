@@ -12,6 +12,7 @@ from alkstore_core import App
 from alkstore_core.cli._job_ids import job_id
 from alkstore_core.cli._params import Moment, PastMoment
 from alkstore_core.cli._root import root
+from alkstore_core.fleet import Fleet
 from alkstore_core.support import times
 
 REF = "01a3c0de12345678901234567890abcd"
@@ -24,9 +25,30 @@ def test_a_ref_may_have_capitals_and_white_space(ref):
     assert job_id(f"\xa0 {ref.upper()}\r\n") == ref
 
 
-@pytest.mark.parametrize("spell", [str, str.upper])
+@pytest.mark.parametrize("ref", [REF, UUID, f"eu-{REF}"])
+def test_a_ref_may_have_the_logs_parentheses(ref):
+    """Log lines name a job as `job 7 (REF)`."""
+    assert job_id(f" ({ref}) ") == ref
+
+
+@pytest.mark.parametrize("shard", [None, "eu"])
+def test_the_api_accepts_a_ref_in_parentheses(tmp_path, shard):
+    """`App.ref`, `Task.ref` and `Fleet` find the job, also in a shard."""
+    app = App(f"sqlite:///{tmp_path}/a.db", shards={"eu": f"sqlite:///{tmp_path}/b.db"})
+    task = app.task(lambda: None, name="t")
+    with app.use_shard(shard):
+        ref = task.enqueue_sync()
+        pasted, store = f"({ref.id})", app.store
+        details = store.call(lambda: Fleet(store.wrapped).task_job(pasted))
+    app.close_sync()
+
+    assert app.ref(pasted) == task.ref(pasted) == ref
+    assert details.queue == "t"
+
+
+@pytest.mark.parametrize("spell", [str, str.upper, "({})".format])
 def test_a_ref_in_capitals_selects_its_shard(tmp_path, monkeypatch, spell):
-    """The name of the shard is in capitals too."""
+    """The name of the shard is in capitals too, or inside the parentheses."""
     app = App(f"sqlite:///{tmp_path}/a.db", shards={"Eu-1": f"sqlite:///{tmp_path}/b.db"})
     task = app.task(lambda: None, name="t")
     with app.use_shard("Eu-1"):
