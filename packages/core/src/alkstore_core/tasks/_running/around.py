@@ -11,6 +11,7 @@ from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from alkstore_core.support.native_threads import adopt_locals, runs_here
+from alkstore_core.support.sentry_scopes import adopt_scopes
 from alkstore_core.tasks._running.context import CurrentJob, current_job
 
 if TYPE_CHECKING:
@@ -33,6 +34,7 @@ async def call_async(around: Sequence[Around], call: Callable[[], Awaitable[obje
                 await stack.enter_async_context(manager)
             else:
                 stack.enter_context(manager)
+        adopt_scopes()
         return await call()
     return None
 
@@ -46,6 +48,7 @@ def call_plain(
     with` is entered on the event loop `loop`.
     """
     if not around:
+        adopt_scopes()
         return call()
     manager = _manager(around[0])
     value: object = None

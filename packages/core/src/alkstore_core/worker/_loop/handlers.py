@@ -17,6 +17,7 @@ from alkstore_core.headers import unset_in
 from alkstore_core.jobs import JobHandle
 from alkstore_core.payload import check_decodable, decode_payload
 from alkstore_core.store import Store
+from alkstore_core.support.sentry_scopes import adopt_scopes
 from alkstore_core.transactions import TxHandle
 from alkstore_core.values import Job, StreamEvent
 
@@ -245,6 +246,7 @@ def _around(
     middleware: Middleware[T], inner: Callable[[T], Awaitable[object]]
 ) -> Callable[[T], Awaitable[object]]:
     async def call_inner(item: T) -> object:
+        adopt_scopes()
         # Calling `inner` decodes the handler's arguments. Delay that until the middleware awaits
         # this coroutine, so that the middleware can catch decoding errors.
         return await inner(item)
