@@ -18,6 +18,7 @@ from server import sqlalchemy_url
 from sqlalchemy import create_engine, orm, text
 from sqlalchemy.ext import asyncio as sa_async
 
+from alkstore_core.support.proxies import unproxied
 from alkstore_sqlite import prepare_engine
 
 DRIVERS = ["sqlite3", "aiosqlite", "asyncpg", "psycopg", "psycopg_async", "psycopg2"]
@@ -65,7 +66,7 @@ class Raw:
     @contextlib.asynccontextmanager
     async def transaction(self):
         """Commit the block, or roll it back if it raises."""
-        if isinstance(self.subject, asyncpg.Connection):
+        if isinstance(unproxied(self.subject), asyncpg.Connection):
             async with self.subject.transaction():
                 yield
             return

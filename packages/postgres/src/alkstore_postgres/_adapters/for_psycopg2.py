@@ -10,6 +10,7 @@ from sqlalchemy.dialects.postgresql.psycopg2 import PGDialect_psycopg2
 
 from alkstore_core.sql.joining.adapters import state_of
 from alkstore_core.sql.op import Result
+from alkstore_core.support.proxies import unproxied
 from alkstore_postgres._adapters.adapter import PostgresAdapter
 
 if TYPE_CHECKING:
@@ -55,6 +56,6 @@ class _Psycopg2(PostgresAdapter):
     async def execute(self, request: Request) -> Result:
         with self._raw.cursor(cursor_factory=extensions.cursor) as cursor:
             for typecaster in _TYPECASTERS:
-                extensions.register_type(typecaster, cursor)
+                extensions.register_type(typecaster, unproxied(cursor))
             cursor.execute(request.sql, request.arguments)
             return Result(cursor.fetchall() if request.gives_rows else [], cursor.rowcount)

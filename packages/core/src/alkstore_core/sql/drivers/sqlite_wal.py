@@ -23,6 +23,7 @@ from typing import Final
 from alkstore_core.errors import DatabaseError
 from alkstore_core.sql.drivers.dbapi import retry_pause
 from alkstore_core.support.platforms import sqlite_uri
+from alkstore_core.support.proxies import unproxied
 
 CHECKPOINT_BYTES: Final = 4 * 1024 * 1024
 """Log size at which a checkpoint is due; about the same as SQLite's default."""
@@ -188,7 +189,7 @@ class Checkpointer:
 
     def _connect(self) -> sqlite3.Connection:
         uri = sqlite_uri(self._path, "rw")
-        return sqlite3.connect(uri, uri=True, timeout=0, isolation_level=None)
+        return unproxied(sqlite3.connect(uri, uri=True, timeout=0, isolation_level=None))
 
     def _log_state(self) -> tuple[int, int] | None:
         try:
