@@ -50,8 +50,8 @@ endif
 # so those that wait a lot come next, and run beside it. `lowest` and `newest` both run core's own
 # tests, so `core` is left out.
 ALL = lint integration celery browser postgres compat docs-examples localstores sqlite lowest \
-    conformance-postgres newest django6 conformance-sqlite workspace types types-public \
-    tasks-py314 mem mem-py313 contract-suite-quick docs alone
+    conformance-postgres newest django6 conformance-sqlite agents workspace types \
+    types-public tasks-py314 mem mem-py313 contract-suite-quick docs alone
 # The parts of `make test-release`: each suite's repeats, and the runs that no other tier has.
 REPEATS = integration compat contract-suite docs-examples celery postgres localstores sqlite core \
     mem browser workspace django6-repeats alone

@@ -3,8 +3,8 @@
 The lock names no index and no path (decision 001). Pins that still fit are kept; to move them,
 delete the file, or pass uv's own `--upgrade` or `--upgrade-package NAME`.
 
-The group `cluster` is pinned in `.ci/cluster.lock`, because `make dev` installs the whole main
-lock. The workspace tests check that the two agree.
+The groups `agents` and `cluster` are pinned in `.ci/GROUP.lock`, because `make dev` installs the
+whole main lock. The workspace tests check that the locks agree.
 """
 
 import difflib
@@ -16,7 +16,7 @@ from pathlib import Path
 
 from wheelhouse import LOCK, ROOT, members, uv
 
-CLUSTER_LOCK = ROOT / ".ci/cluster.lock"
+GROUP_LOCKS = {group: ROOT / f".ci/{group}.lock" for group in ("agents", "cluster")}
 COMPILE = (
     "pip",
     "compile",
@@ -62,8 +62,9 @@ def main() -> int:
     """Write the lock file, or with `--check` compare it with a fresh resolution."""
     if "--check" not in sys.argv:
         compile_to(LOCK, *sys.argv[1:])
-        cluster = ("--group", "pyproject.toml:cluster", "--constraints", LOCK.name)
-        uv(*COMPILE, *sys.argv[1:], *cluster, "--output-file", CLUSTER_LOCK)
+        for group, path in GROUP_LOCKS.items():
+            options = ("--group", f"pyproject.toml:{group}", "--constraints", LOCK.name)
+            uv(*COMPILE, *sys.argv[1:], *options, "--output-file", path)
         return 0
     with tempfile.TemporaryDirectory() as scratch:
         fresh = Path(scratch) / LOCK.name

@@ -26,7 +26,7 @@ PLUGINS = ("frozen_heap", "preloaded", "progress", "repeat_cases", "resume")
 NONE_SELECTED = 5
 MOST_RETRIES = 3
 # Folders of tests that run only when they are named.
-SEPARATE_SUITES = {"browser", "cluster", "compat", "integration", "windows"}
+SEPARATE_SUITES = {"agents", "browser", "cluster", "compat", "integration", "windows"}
 # These suites check how processes exit, so their children keep Python's defaults; see lazy_gc.py.
 CHECK_EXITS = {ROOT / "packages" / name / "tests" for name in ("celery", "core", "sqlite")}
 

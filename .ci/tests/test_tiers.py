@@ -23,7 +23,7 @@ NEED_THE_INTERNET = {"celery-upstream", "links", "prereleases"}
 MEASURE_THE_TESTS = {"coverage", "mutation"}
 # CI runs core's tests in `lowest`, and leaves the conformance suite's slow ones to a release.
 SPLIT_OR_REPLACED = {"core", "contract-suite"}
-IN_ONE_TIER = {"cluster", "windows"}
+IN_ONE_TIER = {"agents", "cluster", "windows"}
 SUITES = [
     *ROOT.glob("*/tests"),
     *ROOT.glob("packages/*/tests"),
@@ -109,6 +109,12 @@ def test_each_target_names_its_tier(target, tier, arguments):
     printed = subprocess.check_output(command, cwd=ROOT, text=True)
     assert [tier] == re.findall(r"ALKSTORE_TEST_TIER=(\w+)", printed)
     assert ("release_tests.py" in printed) == (tier == "release" and not arguments)
+
+
+def test_ci_runs_the_agents_without_their_plugin():
+    """CI runs the tests of the monitoring agents, and pytest itself does not start ddtrace."""
+    assert "agents" in listed("ALL")
+    assert "-p no:ddtrace" in sections()["agents"]["commands"]
 
 
 def test_ci_runs_every_python():

@@ -16,7 +16,7 @@ from packaging.version import Version
 
 import release
 import total
-from lock import CLUSTER_LOCK
+from lock import GROUP_LOCKS
 from wheelhouse import LOCK, ROOT, members, pins
 
 PYTHONS = ("3.11", "3.12", "3.13", "3.14", "3.15")
@@ -146,10 +146,12 @@ def test_every_distribution_is_published():
 @each_python
 def test_the_lock_file_satisfies_every_requirement(python):
     """Each third-party requirement that the repository declares is pinned in the dependency lock
-    file, at a version that satisfies the requirement. The cluster tests' own lock agrees with it.
+    file, at a version that satisfies the requirement. The locks of single groups agree with it.
     """
-    versions = locked(python, LOCK) | locked(python, CLUSTER_LOCK)
-    assert locked(python, LOCK).items() <= versions.items()
+    versions = locked(python, LOCK)
+    for path in GROUP_LOCKS.values():
+        versions |= locked(python, path)
+        assert locked(python, LOCK).items() <= versions.items()
     for requirement in declared():
         version = versions[canonicalize_name(requirement.name)]
         assert requirement.specifier.contains(version, prereleases=True), (
@@ -158,11 +160,16 @@ def test_the_lock_file_satisfies_every_requirement(python):
         )
 
 
+def test_only_the_agents_environment_gets_ddtrace():
+    """The main lock, which `make dev` installs, has no ddtrace, which patches other libraries."""
+    assert "ddtrace" not in dict(pins(LOCK.read_text()))
+
+
 def test_the_lock_file_has_hashes_and_no_locations():
     """The dependency lock file has a hash for each pinned package. It contains no URLs and no
     paths, and pins none of alkstore's own packages.
     """
-    text = LOCK.read_text() + CLUSTER_LOCK.read_text()
+    text = "".join(path.read_text() for path in (LOCK, *GROUP_LOCKS.values()))
     assert "/" not in text
     assert "@" not in text
     for name, entry in pins(text):

@@ -17,7 +17,7 @@ from alkstore_core.sync import SyncStore
 from alkstore_core.worker import Worker
 
 # These suites need the engines, a browser or Windows, so they run only when their path is given.
-collect_ignore = ["browser", "compat", "integration", "windows"]
+collect_ignore = ["agents", "browser", "compat", "integration", "windows"]
 
 if any(found.version.startswith("8.1.") for found in distributions(name="click")):
     from click.testing import CliRunner, Result
