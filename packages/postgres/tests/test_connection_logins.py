@@ -57,6 +57,7 @@ REJECTIONS = [
 OTHER_FAILURES = [
     ConnectionRefusedError(),
     TimeoutError(),
+    asyncpg.ConnectionDoesNotExistError("connection was closed in the middle of operation"),
     several(ConnectionRefusedError()),
     asyncpg.CannotConnectNowError("the database system is starting up"),
     asyncpg.TooManyConnectionsError("too many connections for role"),
@@ -67,11 +68,14 @@ OTHER_FAILURES = [
 
 @pytest.mark.parametrize("error", REJECTIONS, ids=repr)
 @pytest.mark.parametrize("is_preferred", [True, False])
-async def test_a_rejected_login_is_followed_by_the_other(supply, is_preferred, error):
-    """If the first login is rejected, the second is tried."""
+async def test_a_rejected_login_is_followed_by_the_other(supply, is_preferred, error, caplog):
+    """If the first login is rejected, the second is tried, with one warning."""
     supply(OWN, lambda _: Login(OTHER, is_preferred))
     order = [OTHER, OWN] if is_preferred else [OWN, OTHER]
-    assert order == await attempts(logins.Logins(OWN, 60), {order[0]: error})
+    chooser = logins.Logins(OWN, 60)
+    assert order == await attempts(chooser, {order[0]: error})
+    await attempts(chooser, {order[0]: error})
+    assert ["alkstore.login.replaced"] == [record.event_name for record in caplog.records]
 
 
 @pytest.mark.parametrize("error", OTHER_FAILURES, ids=repr)

@@ -8,7 +8,7 @@ from server import sqlalchemy_url
 from sqlalchemy.ext.asyncio import create_async_engine
 from waiting import until
 
-from alkstore_core import App, InvalidArgument, open_store
+from alkstore_core import App, DatabaseError, InvalidArgument, open_store
 from alkstore_core.support.search_paths import warn_of_own_search_path
 from alkstore_core.support.urls import shown_url
 from alkstore_postgres import PostgresOpts, PostgresStore
@@ -71,11 +71,14 @@ def test_the_name_is_shown_in_a_url():
     assert shown_url("postgres://h/d?store_schema=a").endswith("store_schema=a")
 
 
-@pytest.mark.parametrize("query", ["store_schema=b&pool_size=3", "pool_size=3&store_schema=b"])
+@pytest.mark.parametrize(
+    "query", ["store_schema=X&pool_size=3", "pool_size=3&store_schema=X", "store_schema=X&schema=X"]
+)
 def test_another_schema_is_not_enough_for_a_shard(query):
     """A transaction's shard is found from its connection, which cannot tell schemas apart."""
+    main, shard = (f"postgres://h/d?{query}".replace("X", name) for name in "ab")
     with pytest.raises(ValueError, match="are the same database"):
-        App("postgres://h/d?pool_size=3", shards={"b": f"postgres://h/d?{query}"})
+        App(main, shards={"b": shard})
 
 
 @pytest.mark.parametrize(
@@ -123,6 +126,23 @@ async def test_a_worker_warns_once_unless_a_schema_was_chosen(
     """Choosing any schema, even the default one, ends the warning."""
     await claim_twice(PostgresStore(f"{postgres_url}?{query}", opts=opts))
     assert count == len(warnings(caplog))
+
+
+@pytest.mark.parametrize("fails", [True, False])
+async def test_a_check_that_fails_or_hangs_does_not_affect_the_store(store, monkeypatch, fails):
+    """The claim succeeds, and closing the store ends the check."""
+
+    async def run_inline(_):
+        if fails:
+            raise DatabaseError("denied")
+        await asyncio.Event().wait()
+
+    engine = store._runtime.engine
+    monkeypatch.setattr(engine._driver, "run_inline", run_inline)
+    assert await store.queue("q").claim_one("w") is None
+    await asyncio.sleep(0)
+    await store.close()
+    assert engine._path_check.cancelled() or engine._path_check.result() is None
 
 
 async def test_a_worker_sees_the_path_of_a_shared_engine(postgres_url, caplog):

@@ -5,7 +5,7 @@ import os
 import subprocess
 import sys
 import time
-from urllib.parse import urlsplit
+from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 from pgbouncer import PgBouncer, program
@@ -198,6 +198,62 @@ def test_a_failing_backend_leaves_the_login_in_the_settings(project, roles):
     assert ("open", roles.first) == (project.open(), project.role())
 
 
+LISTEN_URL = {"listen_url": "postgres://u@h/d"}
+LOGIN = """
+import json
+from django.conf import settings
+from alkstore_core.django import app
+from alkstore_core.support.logins import LOGINS, login_key
+
+main = app._source.configured
+url = settings.ALKSTORE["OPTIONS"].get("listen_url", main)
+source = LOGINS.get(login_key(url))
+print(json.dumps(source and source(url)))
+assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has changed the settings"
+"""
+
+
+@pytest.mark.parametrize(
+    ("settings", "expected"),
+    [
+        pytest.param({"ENGINE": "django.db.backends.postgresql"}, None, id="stock_backend"),
+        pytest.param({"options": {"listen_url": "postgres://u:own@h/d"}}, None, id="own_password"),
+        pytest.param({"OPTIONS": {"write_settings": True}}, ("/d?", {}, True), id="new_password"),
+        pytest.param({"PASSWORD": "token"}, ("/d?", {}, False), id="same_password"),
+        pytest.param(
+            {"options": {"sslmode": "verify-full"}},
+            ("/d?", {"sslmode": "verify-full"}, True),
+            id="chosen_tls",
+        ),
+        pytest.param(
+            {"OPTIONS": {"assume_role": "owner"}}, ("/d?", {"role": "owner"}, True), id="role"
+        ),
+        pytest.param(
+            {"options": {"listen_url": "postgres://u@h/d?sslmode=verify-ca"}},
+            ("h/d?", {"sslmode": "verify-ca"}, True),
+            id="listen_url",
+        ),
+        pytest.param(
+            {"PASSWORD": "token", "OPTIONS": {"sslmode": "require"}, "options": LISTEN_URL},
+            ("h/d?", {"sslmode": None}, False),
+            id="listen_url_of_an_unchanged_login",
+        ),
+    ],
+)
+def test_the_backend_replaces_only_what_the_project_has_not_chosen(project, settings, expected):
+    """The table gives the new URL's address, its further parameters and whether it is preferred."""
+    project.configure(NAME="d", USER="u", HOST="", PORT="", **settings)
+    project.supply(password="token", sslmode="require")
+    code = LOGIN.partition("assert")[0] if "PASSWORD" in settings else LOGIN
+    if (login := json.loads(project.run(code))) is not None:
+        address, mark, query = login[0].partition("://")[2].partition("?")
+        usual = {"user": "u", "password": "token", "sslmode": "require"}
+        login = (address + mark, dict(parse_qsl(query)), login[1])
+        query = {key: value for key, value in (usual | expected[1]).items() if value}
+        expected = (expected[0], query, expected[2])
+    assert expected == login
+
+
 def test_tokens_in_the_settings_open_no_further_stores(project):
     """A backend writes each token to `settings_dict`, and the App keeps its one store."""
     project.configure(OPTIONS={"write_settings": True})
@@ -234,8 +290,12 @@ def test_the_backends_tls_options_apply(project, roles, is_trusted):
 
 
 def test_a_workers_child_processes_follow_a_rotation(project):
-    """Each process has another stale token in its settings. Jobs run before and after a change."""
-    project.configure(more="DATABASES['default']['PASSWORD'] = __import__('uuid').uuid4().hex")
+    """Each process has another name and stale token. Jobs run before and after a change."""
+    more = """
+own = __import__("uuid").uuid4().hex
+DATABASES["default"] |= {"PASSWORD": own, "OPTIONS": {"application_name": own}}
+"""
+    project.configure(more=more)
     assert 0 == project.start("-m", "django", "migrate", "-v0").wait()
     worker = project.start("-m", "django", "alkstore", "worker", "--processes", "2")
     for name in "before", "after":

@@ -20,8 +20,11 @@ connection_created.connect(connected)
 ROUTER = "DATABASE_ROUTERS = [object()]\n"
 TENANTS = "INSTALLED_APPS += ['django_tenants']\n"
 TESTS = """
+import contextlib
+from asgiref.sync import async_to_sync
 from django.db import connection
 from django.test import TestCase, TransactionTestCase
+from alkstore_core import ManualClock, NotSupported
 from alkstore_core.django import app
 from alkstore_core.fleet import Fleet
 
@@ -33,11 +36,33 @@ class Both:
 
     test_2 = test_1
 
+    async def test_4_a_failed_transaction_is_rolled_back(self):
+        async with app.async_store.open() as store:
+            for commits in False, True:
+                with contextlib.suppress(ZeroDivisionError):
+                    async with store.transaction() as tx:
+                        await tx.enqueue_tx("paid", 1)
+                        1 / commits
+            self.assertEqual(1, (await Fleet(store).stats("paid")).ready)
+
+    def test_5_manual_clock(self):
+        with app.use_clock(ManualClock()):
+            async_to_sync(self.test_4_a_failed_transaction_is_rolled_back)()
+
     def test_0_commit_on_another_connection(self):
         app.store.queue("plain").enqueue(1)
         connection.cursor().execute('SELECT FROM "Live ""jobs"" 1%".__alkstore_jobs')
 
-class A(Both, TestCase): ...
+class A(Both, TestCase):
+    async def test_3_sees_the_tests_transaction(self):
+        await app.async_store.publish("s", 1)
+        async with app.async_store.open() as store:
+            self.assertEqual(1, len(await store.stream("s").read_since(0, 9)))
+            queue, stream = store.queue("q"), store.stream("s")
+            for each in store.listen("c"), queue.wakes(), stream.subscribe("c"):
+                with self.assertRaisesRegex(NotSupported, "on a joined connection"):
+                    await each
+
 class B(Both, TransactionTestCase): ...
 """
 
@@ -50,7 +75,7 @@ def manage(postgres_url, tmp_path):
     database |= {"ENGINE": "django.db.backends.postgresql"}
     database |= {"HOST": parts.hostname, "PORT": parts.port}
 
-    def manage(settings, *arguments):
+    def manage(settings, *arguments, status=0):
         base = f"INSTALLED_APPS = ['alkstore_core.django']\nD = {database!r}\n"
         (tmp_path / "settings.py").write_text(f"{base}DATABASES = {{'default': D}}\n{settings}")
         done = subprocess.run(
@@ -61,7 +86,7 @@ def manage(postgres_url, tmp_path):
             text=True,
             check=False,
         )
-        assert 0 == done.returncode, done.stderr
+        assert status == done.returncode, done.stderr
         return done.stdout + done.stderr
 
     return manage
@@ -77,7 +102,7 @@ def manage(postgres_url, tmp_path):
         pytest.param(PATH + ROUTER, True, id="own_path_and_router"),
         pytest.param(PATH + TENANTS, False, id="django_tenants"),
         pytest.param(PATH + CHOSEN % "alkstore", False, id="confirmed"),
-        pytest.param(PATH + CHOSEN % "", True, id="unset_variable"),
+        pytest.param(PATH + CHOSEN % None, True, id="none"),
     ],
 )
 def test_migrate_warns_a_project_with_its_own_search_path(manage, tmp_path, settings, warns):
@@ -89,4 +114,44 @@ def test_migrate_warns_a_project_with_its_own_search_path(manage, tmp_path, sett
 def test_tests_start_with_an_empty_store_in_the_chosen_schema(manage, tmp_path):
     """What one test writes, on its own connection or the store's, is gone in the next."""
     (tmp_path / "test_jobs.py").write_text(TESTS)
-    assert "Ran 6 tests" in manage(CHOSEN % 'Live "jobs" 1%', "test", "--noinput")
+    assert "Ran 11 tests" in manage(CHOSEN % 'Live "jobs" 1%', "test", "--noinput")
+
+
+def test_an_empty_name_is_an_error(manage):
+    """An unset variable must not put staging on the live site's store."""
+    assert "store_schema is empty" in manage(CHOSEN % "", "check", status=1)
+
+
+def test_the_test_runner_does_not_warn(manage, tmp_path):
+    """A test database belongs to one deployment."""
+    (tmp_path / "test_jobs.py").write_text(TESTS)
+    assert "search_path" not in manage(PATH, "test", "--noinput", "-k", "A.test_1")
+
+
+def test_a_shard_can_choose_its_own_schema(manage):
+    """A shard inherits `store_schema`, unless its own options have one."""
+    settings = """
+DATABASES |= {name: {**D, "NAME": name} for name in ("eu", "us")}
+ALKSTORE = {"OPTIONS": {"store_schema": "a"}, "SHARDS": {"eu": {}, "us": {"store_schema": "b"}}}
+"""
+    code = "from alkstore_core.django._settings import *; print(*map(store_schema, job_aliases()))"
+    assert "a a b" == manage(settings, "shell", "-v0", "-c", code).strip()
+
+
+def test_outside_tests_an_opened_store_is_not_part_of_atomic(manage):
+    """`app.async_store.open()` commits by itself, even if its caller has an `atomic` block."""
+    code = """
+from asgiref.sync import async_to_sync
+from django.db import transaction
+from alkstore_core.django import app
+
+async def enqueue(app=app):
+    async with app.async_store.open() as store:
+        await store.queue("q").enqueue(1)
+
+with transaction.atomic():
+    async_to_sync(enqueue)()
+    transaction.set_rollback(True)
+print(app.store.queue("q").stats().ready)
+"""
+    assert "1" == manage("", "shell", "-v0", "-c", code).strip()

@@ -10,6 +10,7 @@ from sqlalchemy import create_engine
 from task_rig import running
 
 from alkstore_core import App, NotSupported, open_store
+from alkstore_core._store.joined import JoinedStore
 from alkstore_core.fleet import Fleet
 from alkstore_core.otel import instrument
 from alkstore_core.sync import SyncStore
@@ -76,25 +77,39 @@ async def test_a_store_on_another_loop_needs_a_url():
             pass
 
 
-@pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
-async def test_a_tests_joined_connection_is_not_bypassed(url, store):
-    """Inside `use_store` with a test's connection, the writes roll back with the test."""
-    app, engine = App(url), create_engine(url.replace("postgresql:", "postgresql+psycopg:"))
-    with engine.connect() as connection, app.use_store(store.join(connection)):
-        async with app.async_store.open() as view:
-            await view.queue("q").enqueue(1)
-            async with view.transaction() as tx:
-                await tx.enqueue_tx("q", 2)
-            assert 2 == (await Fleet(view).stats("q")).ready
-            for waiting in (
-                view.listen("c"),
-                view.queue("q").wakes(),
-                view.stream("s").subscribe("c"),
-            ):
-                with pytest.raises(NotSupported, match="on a joined connection"):
-                    await waiting
+async def test_a_joined_connection_is_not_bypassed(path, sqlite_store):
+    """Inside `use_store` with a test's connection, a second store would escape its rollback."""
+    app, engine = App(f"sqlite:///{path}"), create_engine(f"sqlite:///{path}")
+    with (
+        engine.connect() as connection,
+        app.use_store(sqlite_store.join(connection)),
+        pytest.raises(NotSupported, match="joined connection"),
+    ):
+        async with app.async_store.open():
+            pass
     engine.dispose()
-    assert 0 == (await store.queue("q").stats()).ready
+
+
+async def test_a_joined_view_listens_on_its_stores_loop(path, sqlite_store):
+    """The view that `call` passes in a Django worker gets the wakes of other commits."""
+    engine = create_engine(f"sqlite:///{path}")
+    with engine.connect() as connection:
+        async with JoinedStore(sqlite_store.join(connection)).listen("news") as wakes:
+            await sqlite_store.notify("news")
+            assert "news" == (await wakes.recv()).channel
+    engine.dispose()
+
+
+async def test_a_relative_path_does_not_create_a_second_database(tmp_path, monkeypatch):
+    """After a change of directory, the App's URL names another file."""
+    monkeypatch.chdir(tmp_path)
+    await (app := App("sqlite:///app.db")).open()
+    (tmp_path / "other").mkdir()
+    monkeypatch.chdir(tmp_path / "other")
+    with pytest.raises(NotSupported, match="absolute path"):
+        async with app.async_store.open():
+            pass
+    await app.close()
 
 
 def test_mistakes_name_the_method():

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import logging
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.background import in_thread, wait_for_future
 from alkstore_core.support.logins import LOGINS, login_key
+from alkstore_core.support.logs import event
 from alkstore_core.support.urls import SecretUrl
 
 if TYPE_CHECKING:
@@ -18,8 +20,10 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-# SQLSTATE prefixes of a server that is full, starting or shutting down.
-_UNAVAILABLE_STATES: Final = ("53", "57")
+_log = logging.getLogger(__name__)
+
+# SQLSTATE prefixes of a lost connection, and of a server that is full, starting or shutting down.
+_UNAVAILABLE_STATES: Final = ("0800", "53", "57")
 
 
 class LoginError(ConnectionError):
@@ -34,16 +38,17 @@ class Logins:
         self._url = SecretUrl(url)
         self._seconds = timeout / 2
         self._is_own_rejected = False
+        self._has_warned = False
 
     async def connect(self, attempt: Callable[[str], Awaitable[T]]) -> T:
         """Call `attempt` with a URL that has a login. If all fail, raise the framework's error."""
-        if (source := LOGINS.get(login_key(self._url))) is None:
+        if not LOGINS or (source := LOGINS.get(login_key(self._url))) is None:
             return await attempt(self._url)
         try:
             login = await self._ask(source)
-        except LoginError:
+        except LoginError as error:
             with contextlib.suppress(Exception):
-                return await attempt(self._url)
+                return self._warned(await attempt(self._url), "settings'", error)
             raise
         if login.url == self._url:
             return await attempt(self._url)
@@ -56,15 +61,23 @@ class Logins:
             except Exception as error:
                 if _is_rejection(error):
                     with contextlib.suppress(Exception):
-                        return await attempt(self._url)
+                        return self._warned(await attempt(self._url), "settings'", error)
                 raise
         try:
             return await attempt(self._url)
         except Exception as error:
             if not _is_rejection(error):
                 raise
-        connection = await attempt(login.url)
+            connection = self._warned(await attempt(login.url), "database backend's", error)
         self._is_own_rejected = True  # Repeating a failed login could lock its role out.
+        return connection
+
+    def _warned(self, connection: T, whose: str, error: Exception) -> T:
+        """Log once that a connection has the second choice of login, and return the connection."""
+        if not self._has_warned:
+            self._has_warned = True
+            text = "using the %s login, because the other one has failed: %s"
+            _log.warning(text, whose, str(error), extra=event("login.replaced"))
         return connection
 
     async def _ask(self, source: Callable[[str], Login]) -> Login:
@@ -91,7 +104,7 @@ def _is_rejection(error: BaseException) -> bool:
     if isinstance(error, ConnectionError) and error.__cause__ is not None:
         error = error.__cause__  # The error of the last of several servers.
     if state := getattr(error, "sqlstate", None):
-        # PgBouncer has one SQLSTATE for all errors, and names the limit that it has reached.
+        # PgBouncer has the SQLSTATE 08P01 for all errors, and names the limit that it has reached.
         return not (state.startswith(_UNAVAILABLE_STATES) or "(max_" in str(error))
     # A server that fails verification must not get a login with weaker TLS options.
     return isinstance(error, InvalidArgument | PermissionError)

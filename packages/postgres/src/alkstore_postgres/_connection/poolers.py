@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 import asyncpg
 
-from alkstore_core.support.urls import hiding_locals
 from alkstore_postgres._connection.hosts import Connection, Servers
 from alkstore_postgres._connection.logins import Logins
 from alkstore_postgres._connection.urls import describe
@@ -69,8 +68,7 @@ class Connector:
 
     async def connect(self) -> Connection:
         """Open a connection. Its `is_direct` says whether the settings apply."""
-        with hiding_locals():
-            return await self._logins.connect(self._connect)
+        return await self._logins.connect(self._connect)
 
     async def _connect(self, login: str) -> Connection:
         if self._direct is not None and (direct := await self._try_direct(self._direct, login)):
