@@ -76,8 +76,8 @@ class Outbox:
         """Claim and deliver one message. Return `True` if there was one, even if delivery failed.
 
         The message is acknowledged if `delivery` returns and retried with backoff if it raises,
-        unless `delivery` settled the handle itself. Its error is logged as a warning. If it is
-        cancelled, the message stays claimed.
+        unless `delivery` settled the handle itself. Its error is logged. If it is cancelled,
+        the message stays claimed.
 
         There is no automatic heartbeat: a delivery that takes longer than 60 s must call
         `heartbeat`, or the message may be delivered twice. A plain function runs on the event loop.
@@ -122,11 +122,12 @@ def log_failed_delivery(outbox: str, job: Job, error: Exception, *, settled: boo
         _log.warning(text, outbox, job.id, exc_info=error, extra=extra)
         return
     is_dead, message = job.attempts >= job.max_attempts, storable_error(error)
-    outcome = "dead" if is_dead else "retried"
-    _log.warning(
+    name, outcome = ("job.dead", "dead") if is_dead else ("job.failed", "retried")
+    _log.log(
+        logging.ERROR if is_dead else logging.WARNING,
         "outbox %r: job %d failed (attempt %d of %d), %s: %s",
         *(outbox, job.id, job.attempts, job.max_attempts),
         *("marked as dead" if is_dead else "retrying later", message),
         exc_info=error,
-        extra=job_event("job.failed", job, outcome=outcome, error=message),
+        extra=job_event(name, job, outcome=outcome, error=message),
     )

@@ -223,7 +223,8 @@ async def test_each_failed_delivery_is_logged(outbox, clock, caplog):
     assert f"{start} (attempt 5 of 5), marked as dead: OSError: no route" == last.message
     assert ("retried", "dead") == (first.outcome, last.outcome)
     logged = [(r.levelname, r.event_name, r.outbox, r.exc_info[1]) for r in caplog.records]
-    assert [("WARNING", "alkstore.job.failed", "mail", error)] * 5 == logged
+    assert [("WARNING", "alkstore.job.failed", "mail", error)] * 4 == logged[:-1]
+    assert ("ERROR", "alkstore.job.dead", "mail", error) == logged[-1]
 
 
 async def test_an_error_after_settling_is_logged_without_a_retry(outbox, caplog):

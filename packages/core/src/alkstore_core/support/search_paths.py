@@ -22,7 +22,7 @@ def warn_of_own_search_path(database: str, path: str) -> None:
             "that share this database run each other's jobs. Give each its own store_schema, in "
             "its URL or in Django's ALKSTORE['OPTIONS'], or its own PostgresOpts.schema. A new "
             "schema is an empty store: choose 'alkstore' for the deployment that keeps the "
-            "existing jobs, or if there is no other",
+            "existing jobs, including those of the others, or if there is no other",
             database,
             path,
             extra=event("schema.shared"),

@@ -54,8 +54,8 @@ class SyncOutbox:
         """Claim one message and try to deliver it. Return false if none was ready.
 
         `delivery` runs in the calling thread. Unless it settles the handle itself, the message is
-        acknowledged if it returns and retried with backoff if it raises. Its error is logged as a
-        warning. An interrupted delivery leaves the message claimed.
+        acknowledged if it returns and retried with backoff if it raises. Its error is logged.
+        An interrupted delivery leaves the message claimed.
 
         Raises:
             InvalidName: The worker id is not valid.
