@@ -39,5 +39,6 @@ def test_a_step_that_leaves_a_traced_transaction_open_warns(datadog, postgres_ur
     """
     kinds = [f"raw-{name}" for name in ("asyncpg", "psycopg", "psycopg_async", "psycopg2")]
     kinds += ["raw-sqlite3", "connection-asyncpg", "connection-psycopg2", "connection-sqlite3"]
+    kinds += ["prepared-sqlite3"]
     (line,) = datadog.run("connections.py", postgres_url, "step", *kinds)
     assert {kind: ["succeeded", "alkstore.step.left_open"] for kind in kinds} == json.loads(line)

@@ -72,7 +72,7 @@ def public_id(shard: str | None, ref: str) -> str:
 
 def bare_id(text: object) -> str:
     """Return a `TaskRef.id` without the parentheses that log lines put around it."""
-    return str(text).strip("()")
+    return str(text).strip("(): ")
 
 
 def split_id(text: str) -> tuple[str | None, str]:

@@ -3,7 +3,6 @@
 import asyncio
 import logging
 import threading
-from functools import partial
 
 import pytest
 from task_rig import counts, reaches, running
@@ -11,6 +10,8 @@ from waiting import until
 
 from alkstore_core import App, JobInterrupted, current_job
 from alkstore_core.worker._loop import threads as threads_module
+from alkstore_core.worker._loop.jobs import dispatcher
+from alkstore_core.worker._loop.streams import attempts
 from alkstore_core.worker._loop.threads import Threads
 from alkstore_core.worker._tasks.execution import interruption
 from alkstore_mem import MemStore
@@ -18,18 +19,18 @@ from alkstore_mem import MemStore
 
 @pytest.fixture
 def allowed(monkeypatch):
-    """The names of the threads of pools that may start: at first, one for each pool."""
-    names, start = {"test-1", "alkstore-task-1", "alkstore-q-1"}, threading.Thread.start
+    """The names of the threads of pools that may start: at first, one for tasks."""
+    names, start = {"test-1", "alkstore-task-1"}, threading.Thread.start
+    limited_names = ("test-", "alkstore-task-", "alkstore-q-", "alkstore-s-", "alkstore-int")
 
     def limited(thread):
-        is_limited = thread.name.startswith(
-            ("test-", "alkstore-task", "alkstore-q", "alkstore-int")
-        )
-        if is_limited and thread.name not in names:
+        if thread.name.startswith(limited_names) and thread.name not in names:
             raise RuntimeError("can't start new thread")
         start(thread)
 
     monkeypatch.setattr(threading.Thread, "start", limited)
+    for module in dispatcher, attempts:
+        monkeypatch.setattr(module, "RETRY_S", 0.01)
     return names
 
 
@@ -39,18 +40,6 @@ def gate():
     event = threading.Event()
     yield event
     event.set()
-
-
-@pytest.fixture
-async def full(allowed, gate):
-    """A pool whose only thread waits for `gate`."""
-    threads = Threads("test")
-    first = asyncio.create_task(threads.run(gate.wait))
-    await until(lambda: threads.busy)
-    yield threads
-    gate.set()
-    await first
-    threads.close()
 
 
 @pytest.fixture
@@ -71,99 +60,133 @@ def refusals(caplog):
     return [r for r in caplog.records if getattr(r, "event_name", "") == "alkstore.thread.refused"]
 
 
-async def test_calls_wait_in_order_with_one_warning(full, gate, caplog):
-    """Five calls find no thread."""
-    ran = []
-    calls = [asyncio.create_task(full.run(ran.append, n)) for n in range(5)]
-    await until(lambda: len(full.waiting) == 5)
+class Line:
+    """A job holds the only thread, so the job of `waiter` finds none."""
+
+    def __init__(self, app, gate, caplog):
+        self.caplog, self.ran, self.began = caplog, threading.Event(), threading.Event()
+        self.blocker = app.task(lambda: self.began.set() or gate.wait(), name="blocker")
+        self.waiter = app.task(self.pay, name="w", timeout=10, at_most_once=True, keep_result=600)
+
+    def pay(self) -> None:
+        """Record the start."""
+        self.ran.set()
+
+    async def form(self, **options):
+        """Return the ref of the waiting job, once it has found no thread."""
+        await self.blocker.enqueue()
+        await until(self.began.is_set)
+        ref = await self.waiter.using(**options).enqueue()
+        await until(lambda: refusals(self.caplog))
+        return ref
+
+
+@pytest.fixture
+def line(app, gate, caplog):
+    """A `Line` whose threads end with the test."""
+    return Line(app, gate, caplog)
+
+
+async def test_jobs_share_one_thread_without_using_attempts(allowed, url, store, caplog):
+    """Twenty jobs with one attempt each all run, with one warning."""
+    app, ran = App(store), []
+    task = app.task(lambda n: ran.append(n), name="t", max_attempts=1, keep_result=60)  # noqa: PLW0108
+    refs = [await task.enqueue(n) for n in range(20)]
+    async with running(app):
+        for ref in refs:
+            await ref.result()
+    assert (list(range(20)), 1) == (sorted(ran), len(refusals(caplog)))
+
+
+async def test_a_waiting_job_has_not_started(app, line, gate, clock):
+    """It outwaits its timeout and a shutdown, and still has its one start of `at_most_once`."""
+    async with running(app):
+        ref = await line.form()
+        await clock.advance(30)
+    assert not line.ran.is_set()
     gate.set()
-    await asyncio.gather(*calls)
-
-    assert (ran, len(refusals(caplog)), full.waiting) == ([0, 1, 2, 3, 4], 1, {})
-
-
-async def test_a_call_fails_if_no_thread_exists(allowed):
-    """There is nothing to wait for."""
-    allowed.clear()
-    threads = Threads("test")
-
-    with pytest.raises(RuntimeError, match=r"can't start new thread$"):
-        await threads.run(int)
-    assert not threads.busy
+    async with running(app):
+        await reaches(ref, state="succeeded", attempts=1)
 
 
-async def test_a_cancelled_call_never_runs(full, gate):
-    """It also stops counting as busy, which would hold up a consumer."""
-    ran = []
-    call = asyncio.create_task(full.run(ran.append, 1))
-    await until(lambda: full.waiting)
-    call.cancel()
-    await asyncio.wait([call])
-    busy = full.busy
-    gate.set()
-    await full.run(int)
-
-    assert (ran, busy) == ([], 1)
-
-
-async def test_a_call_gives_up_when_the_threads_are_hung(full, monkeypatch):
-    """No thread becomes free within the limit."""
-    monkeypatch.setattr(threads_module, "STALL_S", 0)
-
-    with pytest.raises(RuntimeError, match="none was free"):
-        await full.run(int)
-
-
-async def test_a_call_keeps_waiting_while_earlier_ones_get_threads(full, gate, monkeypatch):
-    """The limit passes for the second waiting call, but the first has started meanwhile."""
-    began, last_gate, wait = threading.Event(), threading.Event(), threads_module.wait_for_future
-    first = asyncio.create_task(full.run(lambda: began.set() or last_gate.wait()))
-    await until(lambda: full.waiting)
-
-    async def time_passes(turn, seconds):
-        if began.is_set():
-            last_gate.set()
-            await wait(turn, seconds)
+async def test_a_waiting_job_can_be_cancelled_or_expire(app, line, gate, clock):
+    """Neither job starts once the thread is free, although a later one does."""
+    async with running(app):
+        expiring = await line.form(expires=2)
+        cancelled = await line.waiter.enqueue()
+        await cancelled.cancel()
+        await clock.advance(10)
+        await reaches(cancelled, state="cancelled")
+        await reaches(expiring, state="failed")
         gate.set()
-        await until(began.is_set)
-
-    monkeypatch.setattr(threads_module, "wait_for_future", time_passes)
-    try:
-        assert await full.run(abs, -1) == 1
-    finally:
-        last_gate.set()
-        await first
+    assert not line.ran.is_set()
 
 
-async def test_a_new_thread_goes_to_the_oldest_call(full, allowed, gate, monkeypatch):
-    """A later call can start a thread again. It then waits in its turn, and so can give up."""
-    first = asyncio.create_task(full.run(gate.wait))
-    await until(lambda: full.waiting)
-    allowed.add("test-2")
-    monkeypatch.setattr(threads_module, "STALL_S", 0)
+async def test_the_worker_does_not_claim_the_job_again_at_once(app, line, monkeypatch):
+    """Each refusal empties a slot, so the worker stops claiming until it tries again."""
+    monkeypatch.setattr(dispatcher, "RETRY_S", 600)
+    tries, has_spare = [], Threads.has_spare
+    monkeypatch.setattr(Threads, "has_spare", lambda self: tries.append(1) or has_spare(self))
+    async with running(app, concurrency=3):
+        await line.form()
+        await until(lambda: len(tries) >= 3)
+        for _ in range(500):
+            await asyncio.sleep(0)
+        assert 3 == len(tries)
 
-    with pytest.raises(RuntimeError, match="none was free"):
-        await asyncio.wait_for(full.run(int), 10)
-    gate.set()
-    await first
+
+async def test_a_lifted_limit_is_noticed(app, line, allowed):
+    """The job starts in a new thread while the first is still busy."""
+    async with running(app):
+        ref = await line.form()
+        allowed.add("alkstore-task-2")
+        await reaches(ref, state="succeeded")
 
 
-async def test_a_call_fails_at_once_if_every_thread_waits_for_another(allowed):
-    """Two functions each need a second thread. One fails, which frees a thread for the other."""
-    allowed.add("test-2")
-    threads, both = Threads("test"), threading.Barrier(2)
+async def test_a_thread_is_kept_for_a_job_that_has_yet_to_call_its_function(allowed, mem, caplog):
+    """A middleware delays the first job, and the second does not take its idle thread."""
+    entered, go_on = [], asyncio.Event()
 
-    def outer(is_second):
-        both.wait()
-        if is_second:
-            asyncio.run(until(lambda: threads.waiting))
-        return asyncio.run(threads.run(abs, -1))
+    async def delay(job, call_next):
+        entered.append(job)
+        await go_on.wait()
+        return await call_next()
 
-    calls = [threads.run(outer, is_second) for is_second in (False, True)]
-    first, second = await asyncio.wait_for(asyncio.gather(*calls, return_exceptions=True), 10)
-    threads.close()
+    app = App(mem, middlewares=[delay])
+    task = app.task(lambda: None, name="t", max_attempts=1, keep_result=60)
+    refs = [await task.enqueue() for _ in range(2)]
+    async with running(app):
+        await until(lambda: refusals(caplog))
+        await until(lambda: entered)
+        assert 1 == len(entered)
+        go_on.set()
+        for ref in refs:
+            await ref.result()
 
-    assert (first, type(second)) == (1, RuntimeError)
+
+async def test_a_handler_and_a_consumer_wait_for_their_first_thread(app, mem, allowed, caplog):
+    """Their pools have no thread, and neither uses its only attempt."""
+    seen = []
+    app.handler("q")(lambda payload: seen.append(payload))  # noqa: PLW0108
+    app.consumer("s", "c", max_attempts=1, on_poison="skip")(lambda event: seen.append(event))  # noqa: PLW0108
+    await mem.queue("q").enqueue(1)
+    await mem.stream("s").publish(2)
+    async with running(app):
+        await until(lambda: len(refusals(caplog)) == 2)
+        allowed.update({"alkstore-q-1", "alkstore-s-c-1"})
+        await until(lambda: len(seen) == 2)
+        await counts(mem.queue("q"), ready=0, processing=0, delayed=0, dead=0)
+    assert 2 == len(caplog.records)
+
+
+async def test_a_consumer_without_a_thread_stops(allowed, mem, caplog):
+    """A shutdown ends its wait, and the event stays unhandled."""
+    app = App(mem, grace=600)
+    app.consumer("s", "c")(lambda _: None)
+    await mem.stream("s").publish(1)
+    async with running(app):
+        await until(lambda: refusals(caplog))
+    assert 0 == await mem.stream("s").get_offset("c")
 
 
 async def test_branches_of_a_plain_task_share_the_other_thread(app, allowed):
@@ -182,101 +205,91 @@ async def test_branches_of_a_plain_task_share_the_other_thread(app, allowed):
         assert await (await fan.enqueue()).result() == [0, 1, 2, 3, 4]
 
 
-class Line:
-    """Jobs of two plain tasks: one holds the only thread, and the other waits for it."""
+async def test_a_waiting_step_gets_the_thread_before_a_new_job(app, line, gate):
+    """Otherwise a backlog of plain jobs could keep the step waiting until it fails."""
+    order = []
 
-    def __init__(self, app, gate, caplog):
-        self.caplog, self.ran, self.began = caplog, threading.Event(), threading.Event()
-        self.end = threading.Event()
-        self.blocker = app.task(lambda: self.began.set() or gate.wait(), name="blocker")
-        options = {"timeout": 10, "max_attempts": 1, "keep_result": 600}
-        self.waiter = app.task(lambda: self.ran.set() or self.end.wait(), name="w", **options)
+    async def flow():
+        await current_job().step("s", order.append, "step")
 
-    async def form(self):
-        """Return the ref of the waiting job, once it waits."""
-        await self.blocker.enqueue()
-        await until(self.began.is_set)
-        ref = await self.waiter.enqueue()
-        await until(lambda: refusals(self.caplog))
-        return ref
-
-
-@pytest.fixture
-def line(app, gate, caplog):
-    """A `Line` whose threads end with the test."""
-    line = Line(app, gate, caplog)
-    yield line
-    line.end.set()
-
-
-def timeouts(caplog):
-    """Return the warnings about jobs that have timed out."""
-    return [message for message in caplog.messages if "timed out" in message]
-
-
-async def test_a_waiting_job_keeps_its_claim_and_does_not_time_out(app, mem, line, gate, clock):
-    """It waits for longer than its timeout and its first claim, and then succeeds."""
-    async with running(app):
-        ref = await line.form()
-        queue = mem.queue("w")
-        for _ in range(4):
-            await clock.advance(25)
-
-            async def is_renewed():
-                return (await queue.jobs())[0].claim_expires_at >= clock.now() + 60
-
-            await until(is_renewed)
-        line.end.set()
-        gate.set()
-
-        assert await ref.result() is True
-
-
-async def test_the_timeout_begins_with_the_function(app, mem, line, gate, clock, caplog):
-    """The job waits for 9 of its 10 seconds, and times out only 10 seconds after its start."""
+    line.waiter = app.task(flow, name="flow")
+    other = app.task(lambda: order.append("job"), name="other")
     async with running(app):
         await line.form()
-        await clock.advance(9)
+        await other.enqueue()
         gate.set()
-        await until(line.ran.is_set)
-        await counts(mem.queue("blocker"), processing=0)
-        await clock.advance(9)
-        await counts(mem.queue("w"), processing=1)
-        assert not timeouts(caplog)
-        await clock.advance(2)
-        await until(partial(timeouts, caplog))
+        await until(lambda: len(order) == 2)
+    assert ["step", "job"] == order
 
 
-async def test_a_waiting_job_can_be_cancelled(app, line):
-    """It ends while the thread is still busy, and its function never starts."""
+async def test_an_abandoned_step_keeps_its_thread_reserved(app, allowed, gate, caplog):
+    """A step times out and its thread runs on, so only one of two further jobs gets a thread."""
+    allowed.add("alkstore-task-2")
+
+    @app.task(name="flow", max_attempts=1, keep_result=60)
+    async def flow():
+        await current_job().using(timeout=0.01).step("s", gate.wait)
+
+    task = app.task(lambda: None, name="t", max_attempts=1, keep_result=60)
     async with running(app):
-        ref = await line.form()
-        await ref.cancel()
+        await reaches(await flow.enqueue(), state="failed")
+        for ref in await app.enqueue_many([task.bind()] * 4):
+            await ref.result()
 
-        await reaches(ref, state="cancelled")
+
+async def test_a_step_gives_up_when_no_thread_becomes_free(allowed, monkeypatch):
+    """The thread's job may be waiting for the result of the step's job."""
+    threads = Threads("test")
+    await threads.reserve("first")
+    monkeypatch.setattr(threads_module, "WAIT_S", 0)
+
+    with pytest.raises(RuntimeError, match="none has become free"):
+        await threads.reserve("second")
+    threads.close()
+    assert ({"first"}, {}) == (threads.holders, threads.waiting)
+
+
+async def test_a_step_fails_at_once_if_its_job_has_the_only_thread(app, caplog):
+    """Waiting would be a deadlock."""
+
+    @app.task(name="fan", keep_result=60, max_attempts=1)
+    def fan() -> None:
+        async def steps():
+            await current_job().step("s", int)
+
+        asyncio.run(steps())
+
+    async with running(app):
+        await reaches(await fan.enqueue(), state="failed")
+    assert "can't start new thread, and none has become free" in caplog.text
+
+
+async def test_a_waiting_step_does_not_start_after_its_claim_is_lost(
+    app, line, allowed, gate, clock, mem
+):
+    """A plain task waits for its step's thread. Its job is deleted, and then a thread is free."""
+    allowed.add("alkstore-task-2")
+    ended = threading.Event()
+
+    async def steps():
+        await current_job().step("s", line.pay)
+
+    def fan() -> None:
+        try:
+            asyncio.run(steps())
+        finally:
+            ended.set()
+
+    line.waiter = app.task(fan, name="fan")
+    async with running(app):
+        await line.form()
+        (job,) = await mem.queue("fan").jobs()
+        await mem.queue("fan").cancel(job.id)
+        await clock.advance(job.visibility_timeout_s // 2)
+        await until(lambda: "the job was deleted" in line.caplog.text)
+        gate.set()
+        await until(ended.is_set)
     assert not line.ran.is_set()
-
-
-async def test_a_shutdown_releases_a_waiting_job(app, mem, line):
-    """Unlike a running function, it can go back to its queue at once, with its attempt."""
-    async with running(app):
-        await line.form()
-
-    (job,) = await mem.queue("w").jobs()
-    assert (job.state, job.attempts, line.ran.is_set()) == ("pending", 0, False)
-
-
-async def test_a_plain_handler_waits(app, mem, gate, caplog):
-    """Three jobs of a queue share one thread, and none fails."""
-    app.handler("q", concurrency=3)(lambda _: gate.wait())
-    queue = mem.queue("q")
-    for number in range(3):
-        await queue.enqueue(number)
-    async with running(app):
-        await until(lambda: refusals(caplog))
-        gate.set()
-
-        await counts(queue, ready=0, processing=0, delayed=0, dead=0)
 
 
 @pytest.mark.usefixtures("allowed")
@@ -294,39 +307,3 @@ def test_an_interruption_needs_no_spare_thread(monkeypatch):
             interrupter.call(function)
     finally:
         logging.setLogRecordFactory(factory)
-
-
-async def test_withdrawing_a_call_cancels_its_task(full):
-    """The task must not get the error of a call that has given up."""
-    call = asyncio.create_task(full.run(int))
-    await until(lambda: full.waiting)
-
-    assert full.withdraw(call)
-    await asyncio.wait([call])
-    assert call.cancelled()
-
-
-async def test_the_error_of_a_call_cancelled_as_it_starts_is_logged(full, gate, caplog):
-    """The thread takes the call, but its task is cancelled before it learns of that."""
-    began = threading.Event()
-    call = asyncio.create_task(full.run(lambda: began.set() or 1 / 0))
-    await until(lambda: full.waiting)
-    call.cancel()
-    gate.set()
-    began.wait(10)  # This blocks the event loop, so the task has not seen its cancellation.
-
-    await until(lambda: "raised after its thread was abandoned" in caplog.text)
-
-
-async def test_an_async_task_times_out_while_its_step_waits(app, line, clock, caplog):
-    """Only the timeout of a plain function begins with its thread."""
-
-    async def flow():
-        await current_job().step("s", int)
-
-    line.waiter = app.task(flow, name="flow", timeout=10)
-    async with running(app):
-        await line.form()
-        await clock.advance(11)
-
-        await until(partial(timeouts, caplog))

@@ -12,6 +12,8 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator
 
+    from alkstore_core.worker._loop.threads import Threads
+
 MAX_THREADS: Final = 20
 
 
@@ -22,6 +24,8 @@ class ThreadLimit:
     """
 
     def __init__(self) -> None:
+        self.pool: Threads | None = None
+        """A worker's pool, in which each step also reserves its thread."""
         self._lock = threading.RLock()
         self._running: Counter[object] = Counter()
         self._waiting: dict[object, deque[Future[None]]] = {}
@@ -36,8 +40,12 @@ class ThreadLimit:
         try:
             if not granted.done():
                 await asyncio.wrap_future(granted)
+            if self.pool is not None:
+                await self.pool.reserve(granted)
             yield
         finally:
+            if self.pool is not None:
+                self.pool.holders.discard(granted)
             if not granted.cancel():
                 self._change(job, -1)
 
@@ -45,6 +53,9 @@ class ThreadLimit:
         """Count a thread that its job no longer waits for, until it has returned."""
         self._change(None, 1)
         returned.add_done_callback(lambda _: self._change(None, -1))
+        if self.pool is not None:
+            self.pool.holders.add(returned)
+            returned.add_done_callback(self.pool.holders.discard)
 
     def _change(self, job: object, count: int) -> None:
         with self._lock:

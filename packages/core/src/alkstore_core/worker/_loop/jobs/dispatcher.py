@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.jobs.attempts import Attempts
 from alkstore_core.worker._loop.jobs.slots import JobBudget
+from alkstore_core.worker._loop.threads import RETRY_S
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.reporting.activity import Activity
     from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._loop.threads import Threads
 
 
 class Dispatcher:
@@ -38,6 +40,7 @@ class Dispatcher:
         heartbeat: Heartbeat,
         activity: Activity,
         *,
+        threads: Threads,
         store: Store,
         alarm: Alarm,
         fail: Callable[[BaseException], None],
@@ -46,6 +49,8 @@ class Dispatcher:
         self._completer, self._heartbeat, self._activity = completer, heartbeat, activity
         self._store, self._alarm, self._fail = store, alarm, fail
         self._prefetched = intake.prefetched
+        self._threads = threads
+        slots.with_threads = threads.holders
         self._will_fill = self._is_claiming = self.stopping = False
         self.attempts = Attempts(store, slots, completer, activity, self.slot_freed, fail)
         self.budget = JobBudget()
@@ -147,6 +152,21 @@ class Dispatcher:
             if seat is not None:
                 seat.end_claim()
 
+    def _has_thread(self, run: Run) -> bool:
+        """Return whether a job needs no thread, or one is spare. Waiting steps come first.
+
+        If not, keep the job's slot empty for a while, or the worker would claim it again at once.
+        """
+        if run.route.executor.is_async or (not self._threads.waiting and self._threads.has_spare()):
+            return True
+        self._slots.reserved += 1
+        asyncio.get_running_loop().call_later(RETRY_S, self._reopen_slot)
+        return False
+
+    def _reopen_slot(self) -> None:
+        self._slots.reserved -= 1
+        self.slot_freed()
+
     def _start(self, runs: list[Run]) -> None:
         execute = self.attempts.execute
         extended = self._heartbeat.extended
@@ -154,7 +174,7 @@ class Dispatcher:
         most = self.budget.left
         for run in runs:
             is_wanted = len(started) < most or run.route.executor.awaited
-            if is_wanted and not self.stopping and self._slots.take(run):
+            if is_wanted and not self.stopping and self._has_thread(run) and self._slots.take(run):
                 started.append(run)
                 run.handle.on_heartbeat(extended)
                 run.task = start_task(execute(run))
