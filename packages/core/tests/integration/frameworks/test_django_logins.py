@@ -238,6 +238,11 @@ assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has ch
             ("h/d?", {"sslmode": None}, False),
             id="listen_url_of_an_unchanged_login",
         ),
+        pytest.param(
+            {"OPTIONS": {"sslmode": "require"}, "options": LISTEN_URL},
+            ("h/d?", {}, True),
+            id="listen_url_gets_tls_with_the_token",
+        ),
     ],
 )
 def test_the_backend_replaces_only_what_the_project_has_not_chosen(project, settings, expected):

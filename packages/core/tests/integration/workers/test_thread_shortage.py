@@ -129,16 +129,17 @@ async def test_the_worker_does_not_claim_the_job_again_at_once(app, line, monkey
     monkeypatch.setattr(Threads, "has_spare", lambda self: tries.append(1) or has_spare(self))
     async with running(app, concurrency=3):
         await line.form()
-        await until(lambda: len(tries) >= 3)
+        await until(lambda: len(tries) >= 4)  # One at the start, and one for each slot.
         for _ in range(500):
             await asyncio.sleep(0)
-        assert 3 == len(tries)
+        assert 4 == len(tries)
 
 
 async def test_a_lifted_limit_is_noticed(app, line, allowed):
     """The job starts in a new thread while the first is still busy."""
-    async with running(app):
+    async with running(app, concurrency=2):
         ref = await line.form()
+        await asyncio.sleep(0.05)  # Several tries, after which nothing else wakes the worker.
         allowed.add("alkstore-task-2")
         await reaches(ref, state="succeeded")
 
@@ -164,19 +165,66 @@ async def test_a_thread_is_kept_for_a_job_that_has_yet_to_call_its_function(allo
             await ref.result()
 
 
-async def test_a_handler_and_a_consumer_wait_for_their_first_thread(app, mem, allowed, caplog):
-    """Their pools have no thread, and neither uses its only attempt."""
+async def test_a_reserved_thread_takes_no_calls_until_it_is_needed(mem):
+    """A middleware lets one job through at a time. All use one thread, and so one connection."""
+    turn, used = asyncio.Lock(), []
+
+    async def one_by_one(_, call_next):
+        async with turn:
+            return await call_next()
+
+    app = App(mem, middlewares=[one_by_one])
+    task = app.task(lambda: used.append(threading.get_ident()), name="t")
+    await app.enqueue_many([task.bind()] * 8)
+    async with running(app):
+        await until(lambda: len(used) == 8)
+    assert 1 == len(set(used))
+
+
+async def test_other_pools_get_a_thread_before_the_tasks_take_all(app, mem, allowed):
+    """A handler and a consumer get work only after the limit is reached, and can still run it."""
+    allowed.update({"alkstore-q-1", "alkstore-s-c-1"})
     seen = []
     app.handler("q")(lambda payload: seen.append(payload))  # noqa: PLW0108
+    app.consumer("s", "c")(lambda event: seen.append(event))  # noqa: PLW0108
+    task = app.task(lambda: None, name="t", keep_result=60)
+    async with running(app):
+        await (await task.enqueue()).result()
+        allowed.clear()
+        await mem.queue("q").enqueue(1)
+        await mem.stream("s").publish(2)
+        await until(lambda: len(seen) == 2)
+
+
+async def test_a_consumer_waits_for_its_first_thread(app, mem, allowed, caplog):
+    """Its pool has no thread, and it does not skip the event."""
+    seen = []
     app.consumer("s", "c", max_attempts=1, on_poison="skip")(lambda event: seen.append(event))  # noqa: PLW0108
-    await mem.queue("q").enqueue(1)
     await mem.stream("s").publish(2)
     async with running(app):
-        await until(lambda: len(refusals(caplog)) == 2)
-        allowed.update({"alkstore-q-1", "alkstore-s-c-1"})
-        await until(lambda: len(seen) == 2)
-        await counts(mem.queue("q"), ready=0, processing=0, delayed=0, dead=0)
-    assert 2 == len(caplog.records)
+        await until(lambda: refusals(caplog))
+        await asyncio.sleep(0.05)  # Several tries.
+        allowed.add("alkstore-s-c-1")
+        await until(lambda: seen)
+    assert 1 == len(caplog.records)
+
+
+async def test_a_job_fails_if_its_pool_has_no_thread(app, mem, caplog):
+    """Waiting would keep a burst from ending."""
+    app.handler("q")(lambda _: None)
+    await mem.queue("q").enqueue(1)
+    async with running(app):
+        await counts(mem.queue("q"), delayed=1)
+    assert "RuntimeError: can't start new thread" in caplog.text
+
+
+async def test_a_job_fails_if_the_only_thread_waits_for_its_result(app):
+    """Waiting would be a deadlock. The parent gets the child's failure."""
+    child = app.task(lambda: None, name="child", max_attempts=1, keep_result=60)
+    options = {"name": "parent", "max_attempts": 1, "keep_result": 60}
+    parent = app.task(lambda: child.enqueue_sync().result_sync(), **options)
+    async with running(app):
+        await reaches(await parent.enqueue(), state="failed")
 
 
 async def test_a_consumer_without_a_thread_stops(allowed, mem, caplog):

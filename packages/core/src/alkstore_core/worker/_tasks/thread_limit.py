@@ -53,9 +53,6 @@ class ThreadLimit:
         """Count a thread that its job no longer waits for, until it has returned."""
         self._change(None, 1)
         returned.add_done_callback(lambda _: self._change(None, -1))
-        if self.pool is not None:
-            self.pool.holders.add(returned)
-            returned.add_done_callback(self.pool.holders.discard)
 
     def _change(self, job: object, count: int) -> None:
         with self._lock:

@@ -152,13 +152,13 @@ class Dispatcher:
             if seat is not None:
                 seat.end_claim()
 
-    def _has_thread(self, run: Run) -> bool:
-        """Return whether a job needs no thread, or one is spare. Waiting steps come first.
-
-        If not, keep the job's slot empty for a while, or the worker would claim it again at once.
-        """
+    def _may_run(self, run: Run) -> bool:
+        """Return false if a job has to wait in its queue for a thread. Waiting steps come first."""
         if run.route.executor.is_async or (not self._threads.waiting and self._threads.has_spare()):
             return True
+        if not (self._threads.waiting or self._slots.will_free_thread):
+            return True  # Waiting would never end, so let the attempt fail.
+        # Keep the slot empty for a while, or the worker would claim the job again at once.
         self._slots.reserved += 1
         asyncio.get_running_loop().call_later(RETRY_S, self._reopen_slot)
         return False
@@ -174,7 +174,7 @@ class Dispatcher:
         most = self.budget.left
         for run in runs:
             is_wanted = len(started) < most or run.route.executor.awaited
-            if is_wanted and not self.stopping and self._has_thread(run) and self._slots.take(run):
+            if is_wanted and not self.stopping and self._may_run(run) and self._slots.take(run):
                 started.append(run)
                 run.handle.on_heartbeat(extended)
                 run.task = start_task(execute(run))
