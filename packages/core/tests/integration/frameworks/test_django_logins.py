@@ -26,7 +26,8 @@ class DatabaseWrapper(base.DatabaseWrapper):
         if self.settings_dict["OPTIONS"].get("write_settings"):
             self.settings_dict["PASSWORD"] = login["password"]
         given = {**super().get_connection_params(), **login}
-        return {k: v for k, v in given.items() if k not in ("use_iam_auth", "write_settings")}
+        own = ("use_iam_auth", "write_settings", "search_path", "sslcert")
+        return {key: value for key, value in given.items() if key not in own}
 """
 TASKS = """
 from pathlib import Path
@@ -219,6 +220,11 @@ assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has ch
         pytest.param({"ENGINE": "django.db.backends.postgresql"}, None, id="stock_backend"),
         pytest.param({"options": {"listen_url": "postgres://u:own@h/d"}}, None, id="own_password"),
         pytest.param({"OPTIONS": {"write_settings": True}}, ("/d?", {}, True), id="new_password"),
+        pytest.param(
+            {"OPTIONS": {"search_path": "live", "sslcert": "c.pem", "use_iam_auth": True}},
+            ("/d?", {"search_path": "live", "sslcert": "c.pem"}, True),
+            id="removed_options",
+        ),
         pytest.param({"PASSWORD": "token"}, ("/d?", {}, False), id="same_password"),
         pytest.param(
             {"options": {"sslmode": "verify-full"}},
