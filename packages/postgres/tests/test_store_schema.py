@@ -129,7 +129,9 @@ async def test_a_worker_warns_once_unless_a_schema_was_chosen(
 
 
 @pytest.mark.parametrize("fails", [True, False])
-async def test_a_check_that_fails_or_hangs_does_not_affect_the_store(store, monkeypatch, fails):
+async def test_a_check_that_fails_or_hangs_does_not_affect_the_store(
+    postgres_url, monkeypatch, fails
+):
     """The claim succeeds, and closing the store ends the check."""
 
     async def run_inline(_):
@@ -137,6 +139,7 @@ async def test_a_check_that_fails_or_hangs_does_not_affect_the_store(store, monk
             raise DatabaseError("denied")
         await asyncio.Event().wait()
 
+    await (store := PostgresStore(postgres_url)).open()
     engine = store._runtime.engine
     monkeypatch.setattr(engine._driver, "run_inline", run_inline)
     assert await store.queue("q").claim_one("w") is None
