@@ -79,9 +79,8 @@ async def _a_second_early(real, self, names, now):
 def fired(**changes):
     """A schedule that fires is taken for one with other fields."""
     return core(
-        "_store.scheduler:_Runner._fire_one",
-        lambda real, self, session, plan, *rest: real(
-            self,
+        "_store.scheduler:_fire_one",
+        lambda real, session, plan, *rest: real(
             session,
             evolve(plan, **{name: change(plan) for name, change in changes.items()}),
             *rest,
@@ -123,10 +122,10 @@ async def _undone_by_release(real, name, token, **wake):
     return await real.release_lock(name, token, **wake)
 
 
-async def _picky(real, self, session, plan, now, runs):
+async def _picky(real, session, plan, now, runs):
     if plan.priority < -(2**62):
         raise DatabaseError("out of range")
-    return await real(self, session, plan, now, runs)
+    return await real(session, plan, now, runs)
 
 
 async def _standby_fires(real, self):
@@ -258,7 +257,7 @@ SABOTEURS = {
     "scheduler.once.consumed": Saboteur(
         primitive("release_lock", _undone_by_release), stateful=True
     ),
-    "scheduler.isolation": Saboteur(core("_store.scheduler:_Runner._fire_one", _picky)),
+    "scheduler.isolation": Saboteur(core("_store.scheduler:_fire_one", _picky)),
     "scheduler.many": Saboteur(result("list_schedules", lambda plans: plans[:64])),
     "scheduler.two_runners": Saboteur(
         core("_store.scheduler:_Runner._standby", _standby_fires),

@@ -297,7 +297,8 @@ def test_the_backends_tls_options_apply(project, roles, is_trusted):
         project.supply(password="one", sslmode="verify-full", sslrootcert=trusted)
         answer = project.open()
         project.children[-1].communicate()
-    assert "open" == answer if is_trusted else "certificate verify failed" in answer
+    assert answer.startswith("open" if is_trusted else "cannot")
+    assert is_trusted != ("certificate verify failed" in answer)
 
 
 def test_a_workers_child_processes_follow_a_rotation(project):
