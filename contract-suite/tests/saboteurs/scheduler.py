@@ -122,10 +122,10 @@ async def _undone_by_release(real, name, token, **wake):
     return await real.release_lock(name, token, **wake)
 
 
-async def _picky(real, session, plan, now, runs):
+async def _picky(real, session, plan, *rest):
     if plan.priority < -(2**62):
         raise DatabaseError("out of range")
-    return await real(session, plan, now, runs)
+    return await real(session, plan, *rest)
 
 
 async def _standby_fires(real, self):
