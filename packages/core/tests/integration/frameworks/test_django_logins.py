@@ -241,7 +241,7 @@ assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has ch
         ),
         pytest.param(
             {"PASSWORD": "token", "OPTIONS": {"sslmode": "require"}, "options": LISTEN_URL},
-            ("h/d?", {"sslmode": None}, False),
+            ("h/d?", {}, False),
             id="listen_url_of_an_unchanged_login",
         ),
         pytest.param(
@@ -260,8 +260,7 @@ def test_the_backend_replaces_only_what_the_project_has_not_chosen(project, sett
         address, mark, query = login[0].partition("://")[2].partition("?")
         usual = {"user": "u", "password": "token", "sslmode": "require"}
         login = (address + mark, dict(parse_qsl(query)), login[1])
-        query = {key: value for key, value in (usual | expected[1]).items() if value}
-        expected = (expected[0], query, expected[2])
+        expected = (expected[0], usual | expected[1], expected[2])
     assert expected == login
 
 
