@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import threading
+from types import SimpleNamespace
 
 import pytest
 from task_rig import counts, reaches, running
@@ -11,6 +12,7 @@ from waiting import until
 from alkstore_core import App, JobInterrupted, current_job
 from alkstore_core.worker._loop import threads as threads_module
 from alkstore_core.worker._loop.jobs import dispatcher
+from alkstore_core.worker._loop.jobs.slots import Slots
 from alkstore_core.worker._loop.streams import attempts
 from alkstore_core.worker._loop.threads import Threads
 from alkstore_core.worker._tasks.execution import interruption
@@ -129,10 +131,10 @@ async def test_the_worker_does_not_claim_the_job_again_at_once(app, line, monkey
     monkeypatch.setattr(Threads, "has_spare", lambda self: tries.append(1) or has_spare(self))
     async with running(app, concurrency=3):
         await line.form()
-        await until(lambda: len(tries) >= 4)  # One at the start, and one for each slot.
+        await until(lambda: len(tries) >= 3)  # One for each slot.
         for _ in range(500):
             await asyncio.sleep(0)
-        assert 4 == len(tries)
+        assert 3 == len(tries)
 
 
 async def test_a_lifted_limit_is_noticed(app, line, allowed):
@@ -181,19 +183,21 @@ async def test_a_reserved_thread_takes_no_calls_until_it_is_needed(mem):
     assert 1 == len(set(used))
 
 
-async def test_other_pools_get_a_thread_before_the_tasks_take_all(app, mem, allowed):
-    """A handler and a consumer get work only after the limit is reached, and can still run it."""
-    allowed.update({"alkstore-q-1", "alkstore-s-c-1"})
-    seen = []
-    app.handler("q")(lambda payload: seen.append(payload))  # noqa: PLW0108
-    app.consumer("s", "c")(lambda event: seen.append(event))  # noqa: PLW0108
-    task = app.task(lambda: None, name="t", keep_result=60)
+async def test_an_idle_pool_starts_no_thread(mem):
+    """Its thread would count towards the system's limit, and a busy pool could not borrow it."""
+    app, before = App(mem), set(threading.enumerate())
+    app.handler("q")(lambda _: None)
+    app.consumer("s", "c")(lambda _: None)
+    app.task(lambda: None, name="idle")
+
+    @app.task(name="t", keep_result=60)
+    async def task():
+        pass
+
     async with running(app):
         await (await task.enqueue()).result()
-        allowed.clear()
-        await mem.queue("q").enqueue(1)
-        await mem.stream("s").publish(2)
-        await until(lambda: len(seen) == 2)
+        names = {thread.name for thread in set(threading.enumerate()) - before}
+    assert set() == names & {"alkstore-q-1", "alkstore-s-c-1", "alkstore-task-1"}
 
 
 async def test_a_consumer_waits_for_its_first_thread(app, mem, allowed, caplog):
@@ -209,8 +213,9 @@ async def test_a_consumer_waits_for_its_first_thread(app, mem, allowed, caplog):
     assert 1 == len(caplog.records)
 
 
-async def test_a_job_fails_if_its_pool_has_no_thread(app, mem, caplog):
-    """Waiting would keep a burst from ending."""
+async def test_a_job_fails_if_its_pool_gets_no_thread(app, mem, caplog, monkeypatch):
+    """An endless wait would keep a burst from ending."""
+    monkeypatch.setattr(dispatcher, "WAIT_S", 0.05)
     app.handler("q")(lambda _: None)
     await mem.queue("q").enqueue(1)
     async with running(app):
@@ -218,13 +223,138 @@ async def test_a_job_fails_if_its_pool_has_no_thread(app, mem, caplog):
     assert "RuntimeError: can't start new thread" in caplog.text
 
 
-async def test_a_job_fails_if_the_only_thread_waits_for_its_result(app):
+@pytest.mark.parametrize("in_step", [False, True])
+async def test_a_job_fails_if_the_only_thread_waits_for_its_result(app, in_step):
     """Waiting would be a deadlock. The parent gets the child's failure."""
     child = app.task(lambda: None, name="child", max_attempts=1, keep_result=60)
-    options = {"name": "parent", "max_attempts": 1, "keep_result": 60}
-    parent = app.task(lambda: child.enqueue_sync().result_sync(), **options)
+
+    def wait():
+        child.enqueue_sync().result_sync()
+
+    async def flow():
+        await current_job().step("s", wait)
+
+    parent = app.task(flow if in_step else wait, name="parent", max_attempts=1, keep_result=60)
     async with running(app):
         await reaches(await parent.enqueue(), state="failed")
+
+
+async def test_a_job_waits_while_the_only_thread_awaits_another_job(app, line, gate):
+    """The awaited job is async and needs no thread, so the thread becomes free."""
+
+    @app.task(name="child", keep_result=60)
+    async def child():
+        await asyncio.sleep(0.05)  # Its parent begins to wait.
+        line.began.set()
+        await until(gate.is_set)
+
+    line.blocker = app.task(lambda: child.enqueue_sync().result_sync(), name="parent")
+    async with running(app):
+        ref = await line.form()
+        await asyncio.sleep(0.05)  # Several tries.
+        gate.set()
+        await reaches(ref, state="succeeded", attempts=1)
+
+
+@pytest.mark.parametrize("in_step", [False, True])
+async def test_a_job_waits_for_a_busy_thread_without_a_limit(app, line, gate, monkeypatch, in_step):
+    """Only the wait for threads that may never be free is limited."""
+    monkeypatch.setattr(dispatcher, "WAIT_S", 0)
+
+    async def flow():
+        await current_job().step("s", lambda: line.began.set() or gate.wait())
+
+    if in_step:
+        line.blocker = app.task(flow, name="flow")
+    async with running(app):
+        ref = await line.form()
+        await asyncio.sleep(0.05)  # Several tries.
+        gate.set()
+        await reaches(ref, state="succeeded", attempts=1)
+
+
+async def test_the_wait_behind_an_abandoned_step_is_limited(app, gate, monkeypatch):
+    """The only thread belongs to a step that has timed out and never returns."""
+    monkeypatch.setattr(dispatcher, "WAIT_S", 0.05)
+
+    @app.task(name="flow", max_attempts=1, keep_result=60)
+    async def flow():
+        await current_job().using(timeout=0.1).step("s", gate.wait)
+
+    task = app.task(lambda: None, name="t", max_attempts=1, keep_result=60)
+    async with running(app):
+        await reaches(await flow.enqueue(), state="failed")
+        await reaches(await task.enqueue(), state="failed")
+
+
+async def test_the_wait_behind_a_hung_job_is_limited(app, gate, clock, monkeypatch):
+    """The only thread has outlived its job's timeout and claim."""
+    monkeypatch.setattr(dispatcher, "WAIT_S", 0)
+    began = threading.Event()
+    hung = app.task(lambda: began.set() or gate.wait(), name="hung", timeout=1, max_attempts=1)
+    task = app.task(lambda: None, name="t", max_attempts=1, keep_result=6000)
+    async with running(app):
+        await hung.enqueue()
+        await until(began.is_set)
+        ref = await task.enqueue()
+        await clock.advance(400)
+        await reaches(ref, state="failed")
+
+
+async def test_a_job_does_not_fail_while_a_step_waits(app, line, gate, monkeypatch):
+    """It only gives way to the step, whose own wait is limited."""
+    monkeypatch.setattr(dispatcher, "WAIT_S", 0)
+
+    @app.task(name="abandons", max_attempts=1, keep_result=60)
+    async def abandons():
+        await current_job().using(timeout=0.1).step("s", gate.wait)
+
+    @app.task(name="flow")
+    async def flow():
+        await current_job().step("s", int)
+
+    async with running(app):
+        await reaches(await abandons.enqueue(), state="failed")
+        await flow.enqueue()
+        await until(lambda: refusals(line.caplog))
+        ref = await line.waiter.enqueue()
+        await asyncio.sleep(0.1)  # Several tries.
+        monkeypatch.setattr(dispatcher, "WAIT_S", 60)
+        gate.set()
+        await reaches(ref, state="succeeded", attempts=1)
+
+
+@pytest.mark.parametrize("relief", ["spare thread", "busy thread"])
+async def test_each_shortage_gets_the_whole_wait(app, monkeypatch, relief):
+    """The time of a job's earlier wait does not count once the pool has worked again."""
+    now, pool = [1.0], SimpleNamespace(has_spare=False, will_free=False, tries=0)
+
+    def has_spare(_):
+        pool.tries += 1
+        return pool.has_spare
+
+    async def several_tries():
+        enough = pool.tries + 3
+        await until(lambda: pool.tries >= enough)
+
+    monkeypatch.setattr(dispatcher, "time", SimpleNamespace(monotonic=lambda: now[0]))
+    monkeypatch.setattr(Threads, "has_spare", has_spare)
+    monkeypatch.setattr(Slots, "will_free_thread", property(lambda _: pool.will_free))
+    task = app.task(lambda: None, name="t", max_attempts=1, keep_result=600)
+    async with running(app):
+        ref = await task.enqueue()
+        await several_tries()
+        if relief == "spare thread":
+            pool.has_spare = True
+            await ref.result()
+        else:
+            pool.will_free = True
+            await several_tries()
+        pool.has_spare = pool.will_free = False
+        now[0] += dispatcher.WAIT_S
+        ref = await task.enqueue()
+        await several_tries()
+        await reaches(ref, attempts=0)
 
 
 async def test_a_consumer_without_a_thread_stops(allowed, mem, caplog):
@@ -288,13 +418,13 @@ async def test_an_abandoned_step_keeps_its_thread_reserved(app, allowed, gate, c
 async def test_a_step_gives_up_when_no_thread_becomes_free(allowed, monkeypatch):
     """The thread's job may be waiting for the result of the step's job."""
     threads = Threads("test")
-    await threads.reserve("first")
+    await threads.reserve("first", "job")
     monkeypatch.setattr(threads_module, "WAIT_S", 0)
 
     with pytest.raises(RuntimeError, match="none has become free"):
-        await threads.reserve("second")
+        await threads.reserve("second", "job")
     threads.close()
-    assert ({"first"}, {}) == (threads.holders, threads.waiting)
+    assert ({"first": "job"}, {}) == (threads.holders, threads.waiting)
 
 
 async def test_a_step_fails_at_once_if_its_job_has_the_only_thread(app, caplog):

@@ -31,8 +31,11 @@ class ThreadLimit:
         self._waiting: dict[object, deque[Future[None]]] = {}
 
     @contextlib.asynccontextmanager
-    async def hold(self, job: object) -> AsyncGenerator[None]:
-        """Wait until `job` may use another thread, and count that until the block ends."""
+    async def hold(self, job: object, run: object) -> AsyncGenerator[None]:
+        """Wait until `job` may use another thread, and count that until the block ends.
+
+        `run` is the worker's record of that job, by which the pool knows it.
+        """
         granted: Future[None] = Future()
         with self._lock:
             self._waiting.setdefault(job, deque()).append(granted)
@@ -41,11 +44,11 @@ class ThreadLimit:
             if not granted.done():
                 await asyncio.wrap_future(granted)
             if self.pool is not None:
-                await self.pool.reserve(granted)
+                await self.pool.reserve(granted, run)
             yield
         finally:
             if self.pool is not None:
-                self.pool.holders.discard(granted)
+                self.pool.holders.pop(granted, None)
             if not granted.cancel():
                 self._change(job, -1)
 

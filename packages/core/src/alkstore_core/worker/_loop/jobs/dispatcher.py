@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import time
 from typing import TYPE_CHECKING
 
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.jobs.attempts import Attempts
 from alkstore_core.worker._loop.jobs.slots import JobBudget
-from alkstore_core.worker._loop.threads import RETRY_S
+from alkstore_core.worker._loop.threads import RETRY_S, WAIT_S
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -51,6 +52,8 @@ class Dispatcher:
         self._prefetched = intake.prefetched
         self._threads = threads
         slots.with_threads = threads.holders
+        self._stuck_since: float | None = None
+        """Since when jobs have waited for threads of which none may ever become free."""
         self._will_fill = self._is_claiming = self.stopping = False
         self.attempts = Attempts(store, slots, completer, activity, self.slot_freed, fail)
         self.budget = JobBudget()
@@ -154,10 +157,18 @@ class Dispatcher:
 
     def _may_run(self, run: Run) -> bool:
         """Return false if a job has to wait in its queue for a thread. Waiting steps come first."""
-        if run.route.executor.is_async or (not self._threads.waiting and self._threads.has_spare()):
+        if run.route.executor.is_async:
             return True
-        if not (self._threads.waiting or self._slots.will_free_thread):
-            return True  # Waiting would never end, so let the attempt fail.
+        if not self._threads.waiting and self._threads.has_spare():
+            self._stuck_since = None
+            return True
+        if self._threads.waiting or self._slots.will_free_thread:
+            self._stuck_since = None
+        else:
+            self._stuck_since = self._stuck_since or time.monotonic()
+            # The attempt will fail. For an awaited job, that also frees the thread that awaits it.
+            if run.route.executor.awaited or time.monotonic() >= self._stuck_since + WAIT_S:
+                return True
         # Keep the slot empty for a while, or the worker would claim the job again at once.
         self._slots.reserved += 1
         asyncio.get_running_loop().call_later(RETRY_S, self._reopen_slot)

@@ -27,7 +27,7 @@ async def call_step(point: Checkpoint, call: Callable[[], Any], seconds: float |
         async with time_limit(seconds):
             return await call()
     async with contextlib.AsyncExitStack() as thread:
-        await thread.enter_async_context(workflow.host.thread_limit.hold(workflow))
+        await thread.enter_async_context(workflow.host.thread_limit.hold(workflow, workflow.run))
         await point.confirm_call()
         async with time_limit(seconds):
             value = await _run(workflow, call)
@@ -39,7 +39,7 @@ async def in_thread(
     workflow: RunState, call: Callable[[], Any], confirm: Callable[[], Awaitable[None]]
 ) -> Any:
     """Call a plain function as soon as a thread is free, unless `confirm` then raises."""
-    async with workflow.host.thread_limit.hold(workflow):
+    async with workflow.host.thread_limit.hold(workflow, workflow.run):
         await confirm()
         return await _run(workflow, call)
 
