@@ -246,8 +246,13 @@ assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has ch
         ),
         pytest.param(
             {"OPTIONS": {"sslmode": "require"}, "options": LISTEN_URL},
-            ("h/d?", {}, True),
-            id="listen_url_gets_tls_with_the_token",
+            ("h/d?", {}, False),
+            id="listen_url_gets_tls_with_the_token_once_rejected",
+        ),
+        pytest.param(
+            {"options": {"sslrootcert": "ca.pem", **LISTEN_URL}},
+            ("h/d?", {"sslrootcert": "ca.pem"}, False),
+            id="listen_url_gets_the_main_urls_tls",
         ),
     ],
 )
