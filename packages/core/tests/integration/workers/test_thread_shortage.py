@@ -223,9 +223,47 @@ async def test_a_job_fails_if_its_pool_gets_no_thread(app, mem, caplog, monkeypa
     assert "RuntimeError: can't start new thread" in caplog.text
 
 
+async def test_all_jobs_fail_after_one_wait(app, allowed, monkeypatch, caplog):
+    """A job that is about to fail has no thread, so the next one does not wait for it."""
+    now = [1.0]
+    monkeypatch.setattr(dispatcher, "time", SimpleNamespace(monotonic=lambda: now[0]))
+    monkeypatch.setattr(dispatcher, "WAIT_S", 5)
+    allowed.clear()
+    task = app.task(lambda: None, name="t", max_attempts=1, keep_result=60)
+    refs = [await task.enqueue() for _ in range(10)]
+    async with running(app):
+        await until(lambda: refusals(caplog))
+        now[0] += 5
+        for ref in refs:
+            await reaches(ref, state="failed")
+
+
+async def test_an_awaited_job_waits_like_any_other(app, line, gate):
+    """Its waiter holds no thread, and the only thread awaits an async job: there is no deadlock."""
+
+    @app.task(name="child", keep_result=60)
+    async def child():
+        await asyncio.sleep(0.05)  # Its parent begins to wait.
+        line.began.set()
+        await until(gate.is_set)
+
+    @app.task(name="awaits", max_attempts=1, keep_result=60)
+    async def awaits():
+        await (await line.waiter.enqueue()).result()
+
+    line.blocker = app.task(lambda: child.enqueue_sync().result_sync(), name="parent")
+    async with running(app):
+        refs = [await line.form(), await awaits.enqueue()]
+        await asyncio.sleep(0.1)  # Several tries.
+        gate.set()
+        for ref in refs:
+            await reaches(ref, state="succeeded", attempts=1)
+
+
 @pytest.mark.parametrize("in_step", [False, True])
-async def test_a_job_fails_if_the_only_thread_waits_for_its_result(app, in_step):
-    """Waiting would be a deadlock. The parent gets the child's failure."""
+async def test_a_job_fails_if_the_only_thread_waits_for_its_result(app, in_step, monkeypatch):
+    """An endless wait would be a deadlock. The parent gets the child's failure."""
+    monkeypatch.setattr(dispatcher, "WAIT_S", 0.05)
     child = app.task(lambda: None, name="child", max_attempts=1, keep_result=60)
 
     def wait():
@@ -273,18 +311,22 @@ async def test_a_job_waits_for_a_busy_thread_without_a_limit(app, line, gate, mo
         await reaches(ref, state="succeeded", attempts=1)
 
 
-async def test_the_wait_behind_an_abandoned_step_is_limited(app, gate, monkeypatch):
+@pytest.mark.parametrize("options", [{}, {"global_concurrency": 1}])
+async def test_the_wait_behind_an_abandoned_step_is_limited(app, gate, monkeypatch, options):
     """The only thread belongs to a step that has timed out and never returns."""
     monkeypatch.setattr(dispatcher, "WAIT_S", 0.05)
+    began = threading.Event()
 
-    @app.task(name="flow", max_attempts=1, keep_result=60)
+    @app.task(name="flow", max_attempts=1, **options)
     async def flow():
-        await current_job().using(timeout=0.1).step("s", gate.wait)
+        await current_job().using(timeout=0.1).step("s", lambda: began.set() or gate.wait())
 
     task = app.task(lambda: None, name="t", max_attempts=1, keep_result=60)
     async with running(app):
-        await reaches(await flow.enqueue(), state="failed")
+        await flow.enqueue()
+        await until(began.is_set)
         await reaches(await task.enqueue(), state="failed")
+        gate.set()  # A shutdown waits for the thread of a job that has a limit.
 
 
 async def test_the_wait_behind_a_hung_job_is_limited(app, gate, clock, monkeypatch):
@@ -324,9 +366,9 @@ async def test_a_job_does_not_fail_while_a_step_waits(app, line, gate, monkeypat
         await reaches(ref, state="succeeded", attempts=1)
 
 
-@pytest.mark.parametrize("relief", ["spare thread", "busy thread"])
+@pytest.mark.parametrize("relief", ["spare thread", "busy thread", "no job"])
 async def test_each_shortage_gets_the_whole_wait(app, monkeypatch, relief):
-    """The time of a job's earlier wait does not count once the pool has worked again."""
+    """The time of a job's earlier wait does not count once the shortage has ended."""
     now, pool = [1.0], SimpleNamespace(has_spare=False, will_free=False, tries=0)
 
     def has_spare(_):
@@ -338,6 +380,7 @@ async def test_each_shortage_gets_the_whole_wait(app, monkeypatch, relief):
         await until(lambda: pool.tries >= enough)
 
     monkeypatch.setattr(dispatcher, "time", SimpleNamespace(monotonic=lambda: now[0]))
+    monkeypatch.setattr(dispatcher, "WAIT_S", 60 if relief == "no job" else 5)
     monkeypatch.setattr(Threads, "has_spare", has_spare)
     monkeypatch.setattr(Slots, "will_free_thread", property(lambda _: pool.will_free))
     task = app.task(lambda: None, name="t", max_attempts=1, keep_result=600)
@@ -347,6 +390,8 @@ async def test_each_shortage_gets_the_whole_wait(app, monkeypatch, relief):
         if relief == "spare thread":
             pool.has_spare = True
             await ref.result()
+        elif relief == "no job":
+            await ref.cancel()
         else:
             pool.will_free = True
             await several_tries()
@@ -355,6 +400,15 @@ async def test_each_shortage_gets_the_whole_wait(app, monkeypatch, relief):
         ref = await task.enqueue()
         await several_tries()
         await reaches(ref, attempts=0)
+
+
+async def test_a_consumers_wait_is_limited(app, mem, monkeypatch):
+    """An endless wait would keep a burst from ending, and the consumer from showing a failure."""
+    monkeypatch.setattr(attempts, "WAIT_S", 0)
+    app.consumer("s", "c", max_attempts=1, dead_letter="dead")(lambda _: None)
+    await mem.stream("s").publish(1)
+    async with running(app):
+        await counts(mem.queue("dead"), ready=1)
 
 
 async def test_a_consumer_without_a_thread_stops(allowed, mem, caplog):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import time
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.jobs.attempts import Attempts
@@ -25,6 +25,9 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.reporting.activity import Activity
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._loop.threads import Threads
+
+SHORTAGE_GAP_S: Final = 10
+"""After this many seconds in which no job lacked a thread, the next one gets a new wait."""
 
 
 class Dispatcher:
@@ -52,8 +55,8 @@ class Dispatcher:
         self._prefetched = intake.prefetched
         self._threads = threads
         slots.with_threads = threads.holders
-        self._stuck_since: float | None = None
-        """Since when jobs have waited for threads of which none may ever become free."""
+        self._stuck: tuple[float, float] | None = None
+        """When jobs first and last found only threads that may never become free."""
         self._will_fill = self._is_claiming = self.stopping = False
         self.attempts = Attempts(store, slots, completer, activity, self.slot_freed, fail)
         self.budget = JobBudget()
@@ -160,15 +163,18 @@ class Dispatcher:
         if run.route.executor.is_async:
             return True
         if not self._threads.waiting and self._threads.has_spare():
-            self._stuck_since = None
+            self._stuck = None
             return True
         if self._threads.waiting or self._slots.will_free_thread:
-            self._stuck_since = None
+            self._stuck = None
         else:
-            self._stuck_since = self._stuck_since or time.monotonic()
-            # The attempt will fail. For an awaited job, that also frees the thread that awaits it.
-            if run.route.executor.awaited or time.monotonic() >= self._stuck_since + WAIT_S:
-                return True
+            now = time.monotonic()
+            first, last = self._stuck or (now, now)
+            if now - last > SHORTAGE_GAP_S:
+                first = now
+            self._stuck = first, now
+            if now >= first + WAIT_S:
+                return True  # The attempt will fail.
         # Keep the slot empty for a while, or the worker would claim the job again at once.
         self._slots.reserved += 1
         asyncio.get_running_loop().call_later(RETRY_S, self._reopen_slot)
@@ -187,6 +193,9 @@ class Dispatcher:
             is_wanted = len(started) < most or run.route.executor.awaited
             if is_wanted and not self.stopping and self._may_run(run) and self._slots.take(run):
                 started.append(run)
+                if self._stuck and run in self._threads.holders:
+                    # It has no thread, so the next job must not wait for it to free one.
+                    self._threads.holders[run] = None
                 run.handle.on_heartbeat(extended)
                 run.task = start_task(execute(run))
             else:

@@ -27,10 +27,11 @@ async def call_step(point: Checkpoint, call: Callable[[], Any], seconds: float |
         async with time_limit(seconds):
             return await call()
     async with contextlib.AsyncExitStack() as thread:
-        await thread.enter_async_context(workflow.host.thread_limit.hold(workflow, workflow.run))
+        hold = workflow.host.thread_limit.hold(workflow, workflow.run)
+        reservation = await thread.enter_async_context(hold)
         await point.confirm_call()
         async with time_limit(seconds):
-            value = await _run(workflow, call)
+            value = await _run(workflow, call, reservation)
             await thread.aclose()
             return await value if inspect.isawaitable(value) else value
 
@@ -39,9 +40,9 @@ async def in_thread(
     workflow: RunState, call: Callable[[], Any], confirm: Callable[[], Awaitable[None]]
 ) -> Any:
     """Call a plain function as soon as a thread is free, unless `confirm` then raises."""
-    async with workflow.host.thread_limit.hold(workflow, workflow.run):
+    async with workflow.host.thread_limit.hold(workflow, workflow.run) as reservation:
         await confirm()
-        return await _run(workflow, call)
+        return await _run(workflow, call, reservation)
 
 
 @contextlib.asynccontextmanager
@@ -63,7 +64,7 @@ class StepTimeout(TimeoutError):  # noqa: N818 - users see it as `TimeoutError`.
     """A step has exceeded its `timeout`. It is retried whatever `retry_on` says."""
 
 
-async def _run(workflow: RunState, call: Callable[[], Any]) -> Any:
+async def _run(workflow: RunState, call: Callable[[], Any], reservation: object) -> Any:
     """Call a function in a thread.
 
     If the job has a lock, a group or a global concurrency limit, a cancellation waits for the
@@ -79,6 +80,7 @@ async def _run(workflow: RunState, call: Callable[[], Any]) -> Any:
         if host.strays and may_be_undone(workflow.task, run.job):
             workflow.strays.append(host.strays.add(run.job, returned))
         if run.route.executor.keeps_claim(run):
+            host.thread_limit.unreserve(reservation)  # The thread may never become free.
             if not workflow.is_interrupted():
                 # The step's own timeout cancelled it. Keep waiting even if the worker cancels too.
                 with contextlib.suppress(asyncio.CancelledError):
