@@ -1,6 +1,7 @@
 """When the system refuses another thread, a plain function waits for one that exists."""
 
 import asyncio
+import itertools
 import logging
 import threading
 from types import SimpleNamespace
@@ -215,12 +216,14 @@ async def test_a_consumer_waits_for_its_first_thread(app, mem, allowed, caplog):
 
 async def test_a_job_fails_if_its_pool_gets_no_thread(app, mem, caplog, monkeypatch):
     """An endless wait would keep a burst from ending."""
-    monkeypatch.setattr(dispatcher, "WAIT_S", 0.05)
+    seconds = itertools.count()  # Each try takes one.
+    monkeypatch.setattr(dispatcher, "time", SimpleNamespace(monotonic=seconds.__next__))
     app.handler("q")(lambda _: None)
     await mem.queue("q").enqueue(1)
     async with running(app):
         await counts(mem.queue("q"), delayed=1)
     assert "RuntimeError: can't start new thread" in caplog.text
+    assert 61 == next(seconds)
 
 
 async def test_all_jobs_fail_after_one_wait(app, allowed, monkeypatch, caplog):
