@@ -254,6 +254,11 @@ assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has ch
             ("h/d?", {"sslrootcert": "ca.pem"}, False),
             id="listen_url_gets_the_main_urls_tls",
         ),
+        pytest.param(
+            {"OPTIONS": {"sslmode": "allow"}, "options": {"sslmode": "verify-ca", **LISTEN_URL}},
+            ("h/d?", {"sslmode": "verify-ca"}, False),
+            id="listen_url_gets_the_chosen_tls",
+        ),
     ],
 )
 def test_the_backend_replaces_only_what_the_project_has_not_chosen(project, settings, expected):
