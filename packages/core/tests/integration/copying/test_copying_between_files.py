@@ -93,7 +93,7 @@ async def test_a_copy_that_is_killed_ten_times_completes(
         await clock.advance(100)
     for kill in range(KILLS):
         where = ("copying", dice.randint(1, 7)) if kill < 8 else ("verifying", 1)
-        child = spawn_script("copier.py", path, elsewhere, batch, *where, dice.uniform(0, 0.02))
+        child = spawn_script("copier.py", path, elsewhere, batch, *where, dice.random())
         said = await child.rest(within=300)
         # A child that is verifying may finish before it is killed.
         assert child.process.returncode in ({-signal.SIGKILL} if kill < 8 else {-signal.SIGKILL, 0})

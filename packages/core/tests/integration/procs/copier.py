@@ -1,7 +1,8 @@
 """Copy one SQLite store to another and print the counts.
 
-Usage: `copier.py SOURCE TARGET BATCH [STEP COUNT DELAY]`. With the last three arguments, the
-process kills itself DELAY seconds after STEP has reported its progress COUNT times.
+Usage: `copier.py SOURCE TARGET BATCH [STEP COUNT FRACTION]`. With the last three arguments, the
+process waits until STEP has reported its progress COUNT times, and kills itself about FRACTION of
+the way through the next batch.
 """
 
 import asyncio
@@ -9,6 +10,7 @@ import os
 import signal
 import sys
 import threading
+import time
 
 from wire import say
 
@@ -16,18 +18,19 @@ from alkstore_core import copy_store
 from alkstore_sqlite import SqliteStore
 
 
-def killer(step, count, delay):
-    """Return a progress callback that kills the process `delay` s after `count`
-    reports of `step`.
-    """
-    left = int(count)
+def killer(step, count, fraction):
+    """Return a progress callback that kills the process in the batch after `count` reports."""
+    left, last = int(count), time.monotonic()
 
     def told(at) -> None:
-        nonlocal left
+        nonlocal left, last
+        if left == 0:  # The timer is late, and the copy must not run further ahead.
+            os.kill(os.getpid(), signal.SIGKILL)
         left -= at.step == step
         if left == 0:
-            threading.Timer(float(delay), os.kill, (os.getpid(), signal.SIGKILL)).start()
-            left = -1
+            delay = float(fraction) * (time.monotonic() - last)
+            threading.Timer(delay, os.kill, (os.getpid(), signal.SIGKILL)).start()
+        last = time.monotonic()
 
     return told
 
