@@ -10,7 +10,7 @@ from alkstore_core._store.records import Records, channel
 from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.spi import Fired, Topic
 from alkstore_core.sql.op import Result
-from alkstore_core.support.names import RECONNECTED
+from alkstore_core.support.names import RECONNECTED, SCHEDULER_LOCK
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._notify.polling import poll
 from alkstore_postgres._notify.signals import PostgresSignals
@@ -123,6 +123,19 @@ async def test_a_schedule_change_wakes_a_polling_store(polling, other):
     async with asyncio.timeout(10):
         assert Fired.SIGNALLED is await subscription.wait()
     subscription.close()
+
+
+async def test_a_leader_that_comes_and_goes_between_two_polls_wakes_the_standby(postgres_url):
+    """A standby that has seen that leader would otherwise wait for its lease to expire."""
+    async with PostgresStore(postgres_url, opts=PostgresOpts(poll_interval=600)) as store:
+        signals, session = store._runtime.engine.signals, store._runtime.session()
+        standby = await signals.subscribe(SCHEDULES)
+        token = await session.acquire(SCHEDULER_LOCK, "leader", 60)
+        await session.release_lock(SCHEDULER_LOCK, token)
+        (await signals.subscribe(SCHEDULES)).close()  # Subscribing polls once.
+        async with asyncio.timeout(10):
+            assert Fired.SIGNALLED is await standby.wait()
+        standby.close()
 
 
 @pytest.mark.slow

@@ -15,6 +15,7 @@ from alkstore_core import ManualClock
 from alkstore_core.spi import Topic
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.ops.signals import CHANNELS_SINCE
+from alkstore_core.support.names import SCHEDULER_LOCK
 from alkstore_sqlite import SqliteStore
 from alkstore_sqlite import _watcher as watcher
 from alkstore_sqlite import _watcher as watcher_module
@@ -94,6 +95,43 @@ async def test_a_poll_that_fails_halfway_loses_no_change(store, path, table):
         assert [(topic, mark) for topic, mark in zip(topics, [1, 1, None, None], strict=True)] == (
             probe(connection, lambda: topics)
         )
+
+
+@pytest.fixture
+def schedulers_wake(store, path):
+    """A function that polls once, and returns whether that would wake the schedulers."""
+    probe = TableProbe(Compiler(sqlite.dialect(paramstyle="qmark")))
+
+    def poll():
+        with contextlib.closing(sqlite3.connect(path)) as connection:
+            return bool(probe(connection, lambda: [Topic("schedules", "")]))
+
+    return lambda: asyncio.to_thread(poll)
+
+
+async def test_a_leader_that_comes_and_goes_between_two_polls_is_noticed(store, schedulers_wake):
+    """A standby that has seen that leader would otherwise wait for its lease to expire."""
+    session = store._runtime.session()
+    await schedulers_wake()
+    for _ in range(2):
+        token = await session.acquire(SCHEDULER_LOCK, "leader", 60)
+        await session.release_lock(SCHEDULER_LOCK, token)
+        assert await schedulers_wake()
+
+
+async def test_a_release_wakes_the_schedulers_but_a_renewal_does_not(store, schedulers_wake):
+    """While there is a leader, other locks do not wake them either."""
+    session = store._runtime.session()
+    token = await session.acquire(SCHEDULER_LOCK, "leader", 60)
+    await schedulers_wake()
+    await session.release_lock(SCHEDULER_LOCK, token)
+    assert await schedulers_wake()
+
+    token = await session.acquire(SCHEDULER_LOCK, "leader", 60)
+    await schedulers_wake()
+    assert await session.renew(SCHEDULER_LOCK, token, 600)
+    assert await session.acquire("other", "owner", 60)
+    assert not await schedulers_wake()
 
 
 async def test_a_listener_added_during_a_poll_gets_its_notification(path, monkeypatch):

@@ -33,7 +33,9 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue >= queues.value) = queues.value;
 
 -- SCHEDULES_STATE
-SELECT count(*) AS count_1, min(__alkstore_schedules.next_fire_at) AS min_1, (SELECT count(*) AS count_2
+SELECT count(*) AS count_1, min(__alkstore_schedules.next_fire_at) AS min_1, coalesce((SELECT __alkstore_locks.token
 FROM __alkstore_locks
-WHERE __alkstore_locks.name = :leadership) AS anon_1
+WHERE __alkstore_locks.name = :leadership), (SELECT -__alkstore_sequences.value
+FROM __alkstore_sequences
+WHERE __alkstore_sequences.name = 'lock')) AS coalesce_1
 FROM __alkstore_schedules;

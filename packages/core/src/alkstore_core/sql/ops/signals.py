@@ -18,6 +18,7 @@ from sqlalchemy import (
 from alkstore_core.sql.dialect import NOW, Elements
 from alkstore_core.sql.expressions import ZERO, as_json
 from alkstore_core.sql.tables import READY, channels, events, jobs, locks, schedules
+from alkstore_core.sql.tables import sequences as counters
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -92,15 +93,18 @@ READY_QUEUES = select(_queues.text).where(
     == _queues.text
 )
 
+_leader = select(locks.c.token).where(locks.c.name == bindparam("leadership", type_=Text))
+
+# Without a leader, the last token of any lock shows that one may have come and gone between two
+# polls. A standby that saw that leader would otherwise wait for its lease to expire.
+_no_leader = select(-counters.c.value).where(counters.c.name == literal_column("'lock'", Text))
+
 # A summary that changes whenever a scheduler must wake: the number of schedules, the next run time
-# and whether there is a leader. It omits the lease's expiry, or each renewal would wake the leader.
+# and the leader. It omits the lease's expiry, or each renewal would wake the leader.
 SCHEDULES_STATE = select(
     func.count(),
     func.min(schedules.c.next_fire_at),
-    select(func.count())
-    .select_from(locks)
-    .where(locks.c.name == bindparam("leadership", type_=Text))
-    .scalar_subquery(),
+    func.coalesce(_leader.scalar_subquery(), _no_leader.scalar_subquery()),
 )
 
 
