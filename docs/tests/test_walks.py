@@ -81,7 +81,9 @@ def test_each_framework_guide_works(page, tmp_path, request):
 def test_the_fastapi_guide_works_in_litestar(tmp_path, request):
     """The FastAPI guide says what to change for Litestar. With those changes, its steps work."""
     text = (ROOT / "docs/frameworks/fastapi.md").read_text(encoding="utf-8")
-    text = re.sub(r"## Use queues.*?\n(?=## )", "", text, flags=re.DOTALL)
+    text = re.sub(
+        r"## (Use queues|Run the worker in the server).*?\n(?=## )", "", text, flags=re.DOTALL
+    )
     for old, new in {
         "fastapi import FastAPI": "litestar import Litestar, post",
         ", HTTPException": "\nfrom litestar.exceptions import HTTPException",

@@ -35,6 +35,7 @@ settings.configure(
 django.setup()
 
 from customers.models import Customer
+from customers.tasks import report_for_all_tenants
 from django_tenants.utils import schema_context, tenant_context
 from shop.models import Note
 
@@ -51,7 +52,7 @@ VIEWS = ("invoice", "reprice", "ship")
 NOTES = (
     *("plain", "async", "enqueued by a job", "django.tasks", "attempt 1", "attempt 2", "dead"),
     *("async step", "child", "async transaction", "plain step", "plain transaction"),
-    *("invoice 7", "reprice 7", "ship 7"),
+    *("invoice 7", "reprice 7", "ship 7", "report"),
 )
 urlpatterns = [path(f"{name}/<int:order_id>", getattr(views, name)) for name in VIEWS]
 inherited = []
@@ -95,6 +96,7 @@ def main():
     for name in TENANTS:
         enqueue_as(name)
     assert not fleet.paused()  # Creating a tenant runs `migrate`, which must not close the store.
+    report_for_all_tenants()
     tasks.sign_up.enqueue_sync("initech")
     run_worker()
     for name in TENANTS:

@@ -95,6 +95,12 @@ def periodic() -> str:
 
 
 @app.task
+def report() -> None:
+    """Run once for each tenant."""
+    write(f"{connection.schema_name} report")
+
+
+@app.task
 def sign_up(tenant: str) -> None:
     """Create a tenant, which runs `migrate` inside the job."""
     Customer.objects.create(schema_name=tenant)
