@@ -1,4 +1,4 @@
-"""The troubleshooting page lists every finding once, with the severity that the source gives it."""
+"""The reference lists every finding once, with the severity that the source gives it."""
 
 import ast
 import re
@@ -7,18 +7,17 @@ from collections import defaultdict
 from alkstore_core._display.findings import FINDING_LABELS
 from wheelhouse import ROOT
 
-PAGE = ROOT / "docs/operations/troubleshooting.md"
+PAGE = ROOT / "docs/reference/findings.md"
 CREATES_FINDINGS = re.compile(r"Finding\(|\bResult\(")
 ENGINE_CODE = re.compile(r'"((?:postgres|sqlite)\.[\w.]+)"')
 
 
 def rows():
-    """Yield each code on the page with the severities in its row."""
-    section = PAGE.read_text(encoding="utf-8").split("\n## Findings\n")[1].split("\n## ")[0]
-    for row in re.findall(r"^\| (`.+) \|$", section, re.MULTILINE):
-        codes, severities, _meaning, _remedy = row.split(" | ")
+    """Yield each code on the page with its severities, if it has a meaning and a remedy."""
+    entry = r"^(`.+`) \((.+)\)\n: \S.+\n\n  \S"
+    for codes, severities in re.findall(entry, PAGE.read_text(encoding="utf-8"), re.MULTILINE):
         for code in re.findall(r"`(.+?)`", codes):
-            yield code, set(severities.lower().replace("information", "info").split(" or "))
+            yield code, set(severities.replace("information", "info").split(" or "))
 
 
 def sources():
@@ -44,8 +43,8 @@ def literal_severities():
     return {code: severities for code, severities in found.items() if severities}
 
 
-def test_each_finding_has_one_row():
-    """The page has one row for each code of the status page, `doctor` and the engines."""
+def test_each_finding_has_one_entry():
+    """The page has one entry for each code of the status page, `doctor` and the engines."""
     engines = {code for text in sources() for code in ENGINE_CODE.findall(text)}
     # The source names `latency` only where that check passes.
     codes = {*FINDING_LABELS, *literal_severities(), *engines, "latency"}

@@ -97,7 +97,7 @@ def test_the_troubleshooting_commands_work(worker, tmp_path):
     application. Each has its documented effect, such as finding a job by its arguments or redriving
     dead jobs.
     """
-    pause, resume, search, why, workflow, signal, schedules, run_now, redrive, drain = (
+    doctor, search, why, schedules, run_now, redrive, pause, resume, drain, workflow, signal = (
         body for _, _, body in fences(PAGE, "bash")
     )
 
@@ -106,10 +106,10 @@ def test_the_troubleshooting_commands_work(worker, tmp_path):
     assert "succeeded" in match
 
     run(pause)
-    assert "queue.paused" in run("alkstore doctor")
+    assert "queue.paused" in run(doctor)
     for line in resume.splitlines():
         run(line)
-    assert "queue.paused" not in run("alkstore doctor")
+    assert "queue.paused" not in run(doctor)
 
     assert re.search(r"waiting for +the end of its delay", run(why))
 
