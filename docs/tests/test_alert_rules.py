@@ -217,6 +217,18 @@ def test_the_documented_exclusion_silences_only_its_finding(check, tmp_path):
         check([expecting(a, firing.get(a, [])[silent:], samples, "65m") for a in BY_NAME], file)
 
 
+def test_the_guides_rules_are_those_of_the_file(promtool, tmp_path):
+    """The two rules that the guide shows are valid, and are quoted from the tested file."""
+    page = ROOT / "docs/operations/metrics.md"
+    (shown,) = [body for *_, body in fences(page, "yaml") if body.startswith("groups:")]
+    rules = dict(rule.split("\n", 1) for rule in shown.split("- alert: ")[1:])
+    assert list(rules) == ["JobDied", "JobsWaiting"]
+    for name, rule in rules.items():
+        assert rule.rstrip() in BY_NAME[name]
+    (tmp_path / "shown.yml").write_text(shown)
+    promtool("check", "rules", str(tmp_path / "shown.yml"))
+
+
 def test_stalled_work_fires_after_an_hour(check):
     """Findings about work that may be stalled fire after an hour, and other information never."""
     codes = (*STALLED, "queue.dead", "queue.paused", "queue.retrying")

@@ -3,15 +3,28 @@
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
+from alembic.autogenerate import compare_metadata
+from alembic.config import Config
+from alembic.runtime.environment import EnvironmentContext
+from alembic.script import ScriptDirectory
+from click.testing import CliRunner
+from sqlalchemy import MetaData, create_engine
+from test_examples import fences
 
+from alkstore_core import App, EnqueueOpts, Fail
+from alkstore_core.cli._root import root
+from alkstore_mem.testing import drain
 from wheelhouse import ROOT
 
 FOLDER = ROOT / "docs/examples/production"
+PAGE = ROOT / "docs/operations/going-to-production.md"
 
 
 def find(name, pattern):
@@ -34,13 +47,67 @@ def test_the_deployment_examples_agree():
     } == {str(int(find("jobs.py", r"grace=(\d+)")) + 30)}
 
 
-def test_included_files_are_linked():
-    """The production guide also links to each file that it embeds with `literalinclude`, since
-    embedded files do not show in plain Markdown.
+@pytest.mark.parametrize("name", ["going-to-production.md", "logs.md", "tracing.md"])
+def test_included_files_are_linked(name):
+    """A guide also links to each file that it embeds with `literalinclude`, since embedded files
+    do not show in plain Markdown.
     """
-    page = (ROOT / "docs/operations/going-to-production.md").read_text(encoding="utf-8")
+    page = PAGE.with_name(name).read_text(encoding="utf-8")
     for path in re.findall(r"\{literalinclude\} (\S+)", page):
         assert f"]({path})" in page
+
+
+def test_the_alembic_filter_keeps_the_tables(tmp_path):
+    """With the guide's `env.py`, autogenerate proposes no change to alkstore's tables."""
+    app = App(url := f"sqlite:///{tmp_path}/app.db")
+    app.open_sync()
+    app.close_sync()
+    (code,) = [body for *_, body in fences(PAGE, "python") if "leave_out" in body]
+    engine, metadata = create_engine(url), MetaData()
+
+    def proposed(code):
+        exec(code, names := {"target_metadata": metadata})
+        environment = EnvironmentContext(Config(), ScriptDirectory(tmp_path), fn=lambda *_: [])
+        with engine.connect() as connection, environment:
+            names["do_run_migrations"](connection)
+            return compare_metadata(environment.get_context(), metadata)
+
+    assert proposed(code) == []
+    assert proposed(code.replace("leave_out()", "None"))
+    engine.dispose()
+
+
+def test_the_clean_up_commands_delete_what_workers_leave(tmp_path):
+    """The guide's commands delete the jobs of a removed task, a queue's expired job and a stream's
+    events, once the last two are old enough.
+    """
+    app = App(url := f"sqlite:///{tmp_path}/app.db")
+
+    @app.task(name="shop.old_report")
+    def old_report() -> None:
+        raise Fail("no data")
+
+    old_report.enqueue_sync()
+    drain(app)
+    old_report.enqueue_sync()
+    app.store.queue("thumbnails").enqueue({}, EnqueueOpts(expires=0))
+    app.store.stream("orders").publish({})
+    app.close_sync()
+
+    def run(line):
+        arguments = [*shlex.split(line, comments=True)[1:], "--url", url]
+        result = CliRunner().invoke(root, arguments, input="y\n", catch_exceptions=False)
+        assert result.exit_code == 0, result.output
+        return result.stdout.strip()
+
+    assert run("alkstore search --count") == "3"
+    section = PAGE.read_text(encoding="utf-8").split("## Clean up old data")[1].split("\n## ")[0]
+    for line in re.findall(r"^alkstore .+", section, flags=re.MULTILINE):
+        run(re.sub(r"\d+d", "0s", line))
+        if "sweep" in line:
+            time.sleep(1.1)  # Times are stored in whole seconds.
+    assert run("alkstore search --count") == "0"
+    assert run("alkstore stream read orders --json") == ""
 
 
 @pytest.mark.slow
