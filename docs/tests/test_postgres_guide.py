@@ -19,6 +19,8 @@ from wheelhouse import ROOT
 PAGE = ROOT / "docs/databases/postgres.md"
 POOLERS = PAGE.with_name("poolers.md")
 MAINTENANCE = ROOT / "docs/reference/postgres-maintenance.md"
+PRODUCTION = ROOT / "docs/operations/going-to-production.md"
+REVISIONS = ROOT / "docs/reference/schema-revisions.md"
 ENGINE_TESTS = ROOT / "packages/postgres/tests"
 ROLES, *QUERIES = [body for page in (PAGE, MAINTENANCE) for _, _, body in fences(page, "sql")]
 
@@ -62,7 +64,7 @@ async def test_the_documented_query_restores_the_id_sequences(postgres_url):
     alkstore's id sequences. The test saves those statements, and then resets two sequences, so that
     `store.diagnose()` reports two problems. Running the saved statements fixes both.
     """
-    (query,) = [query for query in QUERIES if "setval" in query]
+    (query,) = [query for query in QUERIES if "pg_sequences" in query]
     connection = await asyncpg.connect(postgres_url)
     async with PostgresStore(postgres_url) as store:
         await store.queue("emails").enqueue({})
@@ -89,13 +91,13 @@ async def test_the_documented_query_shows_alkstores_connections(postgres_url):
 
 
 def test_each_documented_command_succeeds(postgres_url):
-    """Each `alkstore-postgres` command in the Postgres guide exits with 0."""
+    """Each `alkstore-postgres` command that creates or checks the schema exits with 0."""
     environment = {
         **os.environ,
         "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}",
         "ALKSTORE_POSTGRES_URL": postgres_url,
     }
-    text = "\n".join(body for _, _, body in fences(PAGE, "bash"))
+    text = "\n".join(body for page in (PRODUCTION, REVISIONS) for *_, body in fences(page, "bash"))
     commands = re.findall(r"^alkstore-postgres .*$", text, flags=re.MULTILINE)
     assert 4 == len(commands)
     for command in commands:
