@@ -18,4 +18,4 @@ def test_the_options_tables_list_every_option(heading, options):
     Each table has a row for every key of its class, and no other rows.
     """
     section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    assert sorted(options.__optional_keys__) == sorted(re.findall(r"(?m)^\| `(\w+)` \|", section))
+    assert sorted(options.__optional_keys__) == sorted(re.findall(r"(?m)^\| \[?`(\w+)`", section))
