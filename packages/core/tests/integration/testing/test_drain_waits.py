@@ -1,9 +1,11 @@
 """`drain` runs other jobs while one waits for a result, a lock or a unique key."""
 
+import asyncio
+
 import pytest
 from task_rig import OnEveryEngine
 
-from alkstore_core import App, Fail
+from alkstore_core import App, Fail, Snooze
 from alkstore_mem.testing import drain
 
 
@@ -22,6 +24,54 @@ class TestAsyncDrain(OnEveryEngine):
 
         await count.enqueue(2)
         assert [each.result for each in await drain(app)] == [0, 1, 2]
+
+
+class TestClock(OnEveryEngine):
+    """`advance` moves the clock under a running job only to end that job's wait."""
+
+    @pytest.mark.parametrize("delay", [0, 5])
+    @pytest.mark.parametrize("advance", [True, 3600])
+    async def test_the_clock_stands_after_the_awaited_job(self, app, clock, delay, advance):
+        """A parent awaits a child, works on, and enqueues a delayed job. The parent keeps its
+        claim, and the delayed job runs in the same drain.
+        """
+        start, times = clock.now(), []
+
+        @app.task(keep_result="1d")
+        async def note(name: str) -> None:
+            times.append((name, clock.now() - start))
+
+        @app.task
+        async def parent() -> None:
+            await (await note.using(delay=delay).enqueue("child")).result()
+            await asyncio.sleep(0.05)
+            await note("parent")
+            await note.using(delay=10).enqueue("later")
+
+        await parent.enqueue()
+        assert ["acked"] * 3 == [each.outcome for each in await drain(app, advance=advance)]
+        assert [("child", delay), ("parent", delay), ("later", delay + 10)] == times
+
+    async def test_a_check_for_a_result_skips_no_time(self, app, clock):
+        """A job checks many times for a result that is not due within `advance`, and snoozes. The
+        clock does not move during the checks, so the job runs after every snooze.
+        """
+        start, times = clock.now(), []
+
+        @app.task(keep_result="1d")
+        async def slow() -> None: ...
+
+        @app.task
+        async def check(ref: str) -> None:
+            for _ in range(20):
+                with pytest.raises(TimeoutError):
+                    await slow.ref(ref).result(timeout=0)
+            times.append(clock.now() - start)
+            raise Snooze(2)
+
+        await check.enqueue((await slow.using(delay=3600).enqueue()).id)
+        await drain(app, advance=9)
+        assert [0, 2, 4, 6, 8] == times
 
 
 @pytest.mark.parametrize("fails", [False, True])

@@ -87,11 +87,18 @@ class Draining:
     handled: list[Handled] = Factory(list)
     error: BaseException | None = None
     """The first error that a job raised and that stops the drain, if any."""
+    stalled: Callable[[], bool] = lambda: False
+    """Whether all running jobs are stuck in their waits for other jobs' results."""
     _until: int | None = None
+    _loops: int = 0
 
     async def run(self) -> Report:
         """Run jobs until none is ready or a job raises. Several calls may run concurrently."""
-        error = await self._run()
+        self._loops += 1
+        try:
+            error = await self._run()
+        finally:
+            self._loops -= 1
         if self.error is None:
             self.error = error
         return self.handled, self.error
@@ -135,6 +142,7 @@ class Draining:
     async def _next(self, clock: ManualClock | None, until: int | None) -> Run | None:
         """Claim a job. While none is ready, advance the clock as far as `advance` allows."""
         while True:
+            loops = self._loops
             occurrences = await self.periodic() if self.periodic else []
             if self.options.queue_schedules:
                 runtime = self.store._runtime  # noqa: SLF001 - the packages are released together
@@ -146,9 +154,14 @@ class Draining:
             now = clock.now()
             due = await self.jobs.due_times(now)
             end = max(due, default=now) if until is None else until
-            if end <= now:
+            if self._loops < loops:
+                continue  # The loop that has ended may have left a job.
+            upcoming = [time for time in (*due, *occurrences) if time <= end]
+            # Time that passes under a running job can expire its claim and skip its later delays,
+            # so leave the clock to the last loop unless only a later job can end a wait.
+            if end <= now or (loops > 1 and not (upcoming and self.stalled())):
                 return None
-            await self.on_clock(clock.advance(max(min([end, *due, *occurrences]) - now, 1)))
+            await self.on_clock(clock.advance(max(min(upcoming, default=end) - now, 1)))
 
 
 async def _ended(run: Run) -> tuple[object, BaseException | None]:
