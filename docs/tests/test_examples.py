@@ -2,7 +2,8 @@
 
 Each ``python`` block is a program of its own, run in an empty directory. A block after the line
 ``<!-- example: continues -->`` goes on in the namespace of the block before it. An example that
-asks the environment for ``DATABASE_URL`` gets an empty Postgres database.
+asks the environment for ``DATABASE_URL`` gets an empty Postgres database. A block after the line
+``<!-- before -->`` uses the library that a reader migrates from, and is not run.
 """
 
 import json
@@ -18,7 +19,7 @@ from wheelhouse import ROOT
 
 RUNNER = Path(__file__).with_name("run_example.py")
 FENCE = re.compile(
-    r"^(?P<continues><!-- example: continues -->\s*\n)?"
+    r"^(?:(?P<continues><!-- example: continues -->\s*\n)|(?P<before><!-- before -->\n))?"
     r"^(?P<indent>[ ]*)```(?P<language>\w+)[^\n]*\n(?P<body>.*?)^(?P=indent)```[ ]*$",
     flags=re.MULTILINE | re.DOTALL,
 )
@@ -41,7 +42,7 @@ def fences(page, language):
     """Yield the first line's number, whether it continues, and the text of a page's blocks."""
     text = page.read_text(encoding="utf-8")
     for match in FENCE.finditer(text):
-        if match["language"] == language:
+        if match["language"] == language and not match["before"]:
             line = text.count("\n", 0, match.start("body")) + 1
             indent = len(match["indent"])
             body = "\n".join(row[indent:] for row in match["body"].splitlines())
