@@ -1,6 +1,6 @@
 """Summarize samples and format tables."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from statistics import median
 from typing import Any
 
@@ -14,6 +14,14 @@ def number(value: float | None) -> str:
     return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"  # noqa: PLR2004
 
 
+def spread(values: Sequence[float], show: Callable[[float], str] = number) -> str:
+    """Format the median of some rounds, followed by their range if they differ."""
+    if not values:
+        return ""
+    low, middle, high = map(show, (min(values), median(values), max(values)))
+    return middle if low == high else f"{middle} ({low}–{high})"
+
+
 def table(header: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     """Format a Markdown table whose columns also line up in a terminal."""
     widths = [max(map(len, column)) for column in zip(header, *rows, strict=True)]
@@ -25,7 +33,8 @@ def summarize(samples: Sequence[Sample]) -> dict[str, Any]:
     """Reduce the rounds of one measurement to medians. Ratios are taken within each round."""
     first, values = samples[0], [sample.value for sample in samples]
     pairs = [(sample.value, sample.reference) for sample in samples if sample.reference]
-    ratio = median(value / reference for value, reference in pairs) if pairs else None
+    ratios = [value / reference for value, reference in pairs]
+    ratio = median(ratios) if pairs else None
     result = median(values) if ratio is None else ratio
     target, missed = "", False
     if first.at_least is not None:
@@ -41,6 +50,7 @@ def summarize(samples: Sequence[Sample]) -> dict[str, Any]:
         "target": target,
         "missed": missed,
         "rounds": values,
+        "ratios": ratios,
     }
 
 
@@ -50,7 +60,9 @@ def results(rows: Sequence[dict[str, Any]]) -> str:
         [
             row["name"],
             row["unit"],
-            *(number(row[key]) for key in ("value", "reference", "ratio")),
+            spread(row["rounds"]),
+            number(row["reference"]),
+            spread(row["ratios"]),
             row["target"] + (" MISSED" if row["missed"] else ""),
         ]
         for row in rows

@@ -4,7 +4,6 @@ import argparse
 import json
 import os
 import signal
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -16,6 +15,7 @@ from benchmarks.databases import databases, machine
 from benchmarks.peers.catalog import REQUIREMENTS
 from benchmarks.peers.environments import CACHE, ROOT, UV, run
 from benchmarks.peers.redis_server import redis_databases
+from benchmarks.report import spread
 
 APP = "benchmarks.peers.celery_app"
 BROKERS = {
@@ -90,7 +90,7 @@ def _drain(log: Path, worker: subprocess.Popen[bytes], args: argparse.Namespace)
 
 
 def main() -> None:
-    """Print a table of medians."""
+    """Print a table of medians and ranges."""
     parser = argparse.ArgumentParser(
         prog="python -m benchmarks.peers.celery_brokers", description=__doc__
     )
@@ -126,8 +126,8 @@ def main() -> None:
     columns = COLUMNS + (EVENT_COLUMNS if args.events else ())
     print(f"| Broker | {' | '.join(columns)} |\n|---|{'---:|' * len(columns)}")
     for name, rounds in results.items():
-        medians = (f"{statistics.median(column):,.0f}" for column in zip(*rounds, strict=True))
-        print(f"| {name} | {' | '.join(medians)} |")
+        figures = (spread(column) for column in zip(*rounds, strict=True))
+        print(f"| {name} | {' | '.join(figures)} |")
     print(f"\n{vars(args)}\n{settings | postgres_settings | redis_settings}")
 
 

@@ -5,7 +5,7 @@ from statistics import median
 from typing import Any
 
 from benchmarks.peers.catalog import DATABASES, OURS, TASK_PEERS
-from benchmarks.report import number, table
+from benchmarks.report import number, spread, table
 
 
 def _medians(row: dict[str, Any]) -> dict[str, float]:
@@ -14,11 +14,15 @@ def _medians(row: dict[str, Any]) -> dict[str, float]:
     return dict(sorted(medians, key=lambda item: item[1], reverse=not row["lower_is_better"]))
 
 
+def _with_durability(row: dict[str, Any], name: str, text: str) -> str:
+    durability = row["synchronous"][name]
+    return f"{text}, {durability}" if durability else text
+
+
 def _figure(row: dict[str, Any], name: str) -> str:
     if name not in row["rounds"]:
         return "not measured"
-    durability = row["synchronous"][name]
-    return number(median(row["rounds"][name])) + (f" ({durability})" if durability else "")
+    return _with_durability(row, name, spread(row["rounds"][name]))
 
 
 def _ratio(row: dict[str, Any], other: str | None) -> str:
@@ -27,10 +31,11 @@ def _ratio(row: dict[str, Any], other: str | None) -> str:
         return ""
     if min(*rounds["alkstore"], *rounds[other]) <= 0:  # A count or a difference can be zero.
         return ""
-    ratio = median(
-        ours / theirs for ours, theirs in zip(rounds["alkstore"], rounds[other], strict=True)
-    )
-    return f"{1 / ratio if row['lower_is_better'] else ratio:.2f}"
+    ratios = [
+        theirs / ours if row["lower_is_better"] else ours / theirs
+        for ours, theirs in zip(rounds["alkstore"], rounds[other], strict=True)
+    ]
+    return spread(ratios, "{:.2f}".format)
 
 
 def _task_table(document: dict[str, Any]) -> str:
@@ -104,7 +109,8 @@ def markdown(document: dict[str, Any]) -> str:
         *_row_ratios(document),
         "A ratio above 1 favors alkstore. FULL and NORMAL are SQLite's `synchronous` setting.",
         (
-            f"Medians of {document['rounds']} alternating rounds at scale {document['scale']:g}, "
+            f"Medians and ranges of {document['rounds']} alternating rounds "
+            f"at scale {document['scale']:g}, "
             "with 1 KB payloads except in the release rows for tasks."
         ),
     ]
@@ -133,10 +139,11 @@ def svg(document: dict[str, Any]) -> str:
             y += 20
             width = round(220 * value / max(medians.values())) if value > 0 else 0
             color = {"alkstore": "#1f6fb2", "baseline": "#9cc3e4"}.get(name, "#999")
+            label = _with_durability(row, name, number(value))
             parts += [
                 f'<text x="{x}" y="{y}">{escape(name)}</text>',
                 f'<rect x="{x + 90}" y="{y - 12}" width="{width}" height="15" fill="{color}"/>',
-                f'<text x="{x + 96 + width}" y="{y}">{escape(_figure(row, name))}</text>',
+                f'<text x="{x + 96 + width}" y="{y}">{escape(label)}</text>',
             ]
         heights[column] = y + 14
     return (
