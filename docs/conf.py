@@ -63,6 +63,13 @@ linkcheck_timeout = 20
 html_theme = "furo"
 html_title = "alkstore"
 
+ENGINE_AUTHORS_PAGES = {
+    "internals/conformance",
+    "internals/engine-interface",
+    "internals/joining",
+    "internals/writing-an-engine",
+}
+
 
 def skip_member(*event: Any) -> bool | None:
     """Hide `__new__`, and built-in or generated constructors except those that take options."""
@@ -126,12 +133,20 @@ def insert_changelogs(app: Sphinx, page: str, source: list[str]) -> None:
         source[0] = source[0].replace("../../packages/core/CHANGELOG.md#", "changelogs.md#")
 
 
+def hide_from_search(app: Sphinx, _doctree: object) -> None:
+    """Leave the contributors' pages out of the search, where they would outnumber the guides."""
+    page = app.env.docname
+    if page.startswith("internals/") and page not in ENGINE_AUTHORS_PAGES:
+        app.env.metadata[page]["no-search"] = ""
+
+
 def setup(app: Sphinx) -> None:
     """Connect the functions above to Sphinx's events."""
     app.connect("source-read", list_session_methods)
     app.connect("source-read", list_properties)
     app.connect("source-read", list_commands)
     app.connect("source-read", insert_changelogs)
+    app.connect("doctree-read", hide_from_search)
     app.connect("autodoc-process-signature", qualify)
     app.connect("autodoc-skip-member", skip_member)
     app.connect("autodoc-process-docstring", drop_generated)
