@@ -106,6 +106,30 @@ async def test_task_writes_in_the_stores_own_transaction(load):
     assert ("jam",) in query("SELECT item FROM orders")
 
 
+@pytest.mark.parametrize(
+    ("guide", "name", "arguments", "enqueued"),
+    [
+        ("groups.md", "book_later", (7, 500), "book"),
+        ("transactions.md", "reorder", ("jam",), "confirm"),
+    ],
+)
+async def test_repeated_attempt_enqueues_no_second_job(load, guide, name, arguments, enqueued):
+    """The task's first attempt fails after its work is done. The retry does not repeat it."""
+    page = await load(guide, f"def {name}")
+    await drain(page.app)
+
+    @page.app.task(backoff=0)
+    async def fails_once() -> None:
+        await getattr(page, name)(*arguments)
+        if page.current_job().attempt == 1:
+            raise ConnectionError
+
+    await fails_once.enqueue()
+    attempts = await drain(fails_once, collect_errors=True)
+    assert ["retried", "acked"] == [each.outcome for each in attempts]
+    assert 1 == len(await drain(getattr(page, enqueued)))
+
+
 async def test_entity_replies_with_its_state(load):
     """Each job of a cart returns the number of items, including its own."""
     page = await load("groups.md", "def add_item")
