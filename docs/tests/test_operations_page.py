@@ -15,7 +15,7 @@ COMMANDS = [
     for page in PAGES
     if page not in WALKED
     for _, _, body in fences(page, "bash")
-    for line in re.findall(r"^alkstore (.+)$", body, flags=re.MULTILINE)
+    for line in re.findall(r"^ *alkstore (.+?)(?: &&?)?$", body, flags=re.MULTILINE)
 ]
 
 
