@@ -1,6 +1,7 @@
 """`drain` runs other jobs while one waits for a result, a lock or a unique key."""
 
 import asyncio
+import contextlib
 
 import pytest
 from task_rig import OnEveryEngine
@@ -29,7 +30,7 @@ class TestAsyncDrain(OnEveryEngine):
 class TestClock(OnEveryEngine):
     """`advance` moves the clock under a running job only to end that job's wait."""
 
-    @pytest.mark.parametrize("delay", [0, 5])
+    @pytest.mark.parametrize("delay", [0, 100])
     @pytest.mark.parametrize("advance", [True, 3600])
     async def test_the_clock_stands_after_the_awaited_job(self, app, clock, delay, advance):
         """A parent awaits a child, works on, and enqueues a delayed job. The parent keeps its
@@ -72,6 +73,28 @@ class TestClock(OnEveryEngine):
         await check.enqueue((await slow.using(delay=3600).enqueue()).id)
         await drain(app, advance=9)
         assert [0, 2, 4, 6, 8] == times
+
+    @pytest.mark.slow
+    @pytest.mark.parametrize("crashed", [False, True], ids=["delayed", "crashed"])
+    async def test_a_job_that_keeps_polling_gets_its_result(self, app, store, crashed):
+        """The clock moves in the end, to the awaited job's time or past its worker's claim."""
+
+        @app.task(name="child", keep_result="1d")
+        async def child() -> int:
+            return 1
+
+        @app.task
+        async def parent(ref: str) -> int:
+            while True:
+                with contextlib.suppress(TimeoutError):
+                    return await child.ref(ref).result(timeout=0)
+
+        ref = await child.using(delay=0 if crashed else 5).enqueue()
+        if crashed:
+            assert await store.queue("child").claim_one("crashes")
+        await parent.enqueue(ref.id)
+        handled = await drain(app, advance=300)
+        assert [("acked", 1)] * 2 == [(each.outcome, each.result) for each in handled]
 
 
 @pytest.mark.parametrize("fails", [False, True])

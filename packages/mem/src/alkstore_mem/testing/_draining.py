@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any, NamedTuple
+from time import monotonic
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from attrs import Factory, define, frozen
 
@@ -15,6 +16,9 @@ if TYPE_CHECKING:
 
     from alkstore_core.testing_support import Drain, Run
     from alkstore_core.worker import Outcome
+
+STUCK_AFTER_S: Final = 1
+"""How long a job may poll for a result, or wait for one that is not due, before the clock moves."""
 
 
 @frozen(kw_only=True)
@@ -91,6 +95,8 @@ class Draining:
     """Whether all running jobs are stuck in their waits for other jobs' results."""
     _until: int | None = None
     _loops: int = 0
+    _running: set[Run] = Factory(set)
+    _stuck_since: float | None = None
 
     async def run(self) -> Report:
         """Run jobs until none is ready or a job raises. Several calls may run concurrently."""
@@ -118,7 +124,9 @@ class Draining:
                     f"the handler was called {limit} times and {label} still has work: "
                     "look for a job that enqueues or releases itself, or pass a higher limit"
                 )
+            self._running.add(run)
             result, error = await self.attempt(_ended(run))
+            self._running.remove(run)
             try:
                 outcome = await self.on_store(self.jobs.complete, run, error)
             except DatabaseError as failure:
@@ -148,6 +156,7 @@ class Draining:
                 runtime = self.store._runtime  # noqa: SLF001 - the packages are released together
                 occurrences += await fire_queue_schedules(runtime, await self.store.now())
             if run := await self.jobs.claim():
+                self._stuck_since = None
                 return run
             if clock is None:
                 return None
@@ -157,11 +166,24 @@ class Draining:
             if self._loops < loops:
                 continue  # The loop that has ended may have left a job.
             upcoming = [time for time in (*due, *occurrences) if time <= end]
-            # Time that passes under a running job can expire its claim and skip its later delays,
-            # so leave the clock to the last loop unless only a later job can end a wait.
-            if end <= now or (loops > 1 and not (upcoming and self.stalled())):
+            if end <= now or (loops > 1 and not self._needs_time(upcoming)):
                 return None
-            await self.on_clock(clock.advance(max(min(upcoming, default=end) - now, 1)))
+            seconds = max(min(upcoming, default=end) - now, 1)
+            for handle in [run.handle for run in self._running]:
+                # A worker would renew the claim while this time passes.
+                await handle.heartbeat(seconds + handle.job.visibility_timeout_s)
+            await self.on_clock(clock.advance(seconds))
+
+    def _needs_time(self, upcoming: list[int]) -> bool:
+        """Return whether the jobs that other loops are running can go on only if the clock moves.
+
+        Otherwise the clock is left to the last loop, because a job that is about to go on would
+        start its later delays too late.
+        """
+        if self._stuck_since is None:
+            self._stuck_since = monotonic()
+        is_stuck = monotonic() - self._stuck_since >= STUCK_AFTER_S
+        return is_stuck or (bool(upcoming) and self.stalled())
 
 
 async def _ended(run: Run) -> tuple[object, BaseException | None]:
