@@ -86,6 +86,17 @@ async def test_a_late_webhook_and_a_late_update_charge_nothing(page):
     assert 1 == len(page.printed)
 
 
+async def test_the_id_outlasts_a_checkout_of_a_month(page, alk_store, alk_clock):
+    """The default `idempotency_ttl` would have ended before the job."""
+    with page.app.use_store(alk_store):
+        await page.start("order-1")
+        await alk_clock.advance(30 * 86_400)
+        await (await page.checkout.find("order-1")).send("pay", ("request", 500))
+        await drain(page.app)
+        await page.start("order-1")
+        assert (1, None) == (len(page.printed), await page.checkout.find("order-1"))
+
+
 async def test_a_unique_key_alone_lets_a_late_webhook_start_again(page):
     """This is why the page asks for both keys."""
     await paid_checkout(page)
@@ -126,7 +137,7 @@ async def test_two_workflows_share_one_job(page):
         assert ["web-1 is up to date"] * 2 == [await ref.result(timeout=30) for ref in refs]
     # A step that had enqueued a second deploy would have given this key to it.
     first, second = [
-        await page.deploy.using(idempotency_key=ref.id).enqueue("web-1") for ref in refs
+        await page.deploy.using(idempotency_key=f"{ref.id}/web-1").enqueue("web-1") for ref in refs
     ]
     assert (True, True, first.id) == (first.duplicate, second.duplicate, second.id)
 
@@ -151,7 +162,9 @@ async def test_a_step_waits_for_a_task_that_only_its_host_declares(app, alk_stor
         return on
 
     async def powered(request):
-        ref = await app.send("power.web-1", {"on": True}, idempotency_key=request)
+        ref = await app.send(
+            "power.web-1", {"on": True}, unique_key=request, idempotency_key=request
+        )
         try:
             return await ref.result(timeout=0)
         except TimeoutError:
@@ -162,7 +175,7 @@ async def test_a_step_waits_for_a_task_that_only_its_host_declares(app, alk_stor
         return await current_job().step("power", powered, current_job().id)
 
     ref = await boot.enqueue()
-    assert len(await drain(app, advance=20)) > 5
+    assert 11 == len(await drain(app, advance=20))
     with host.use_store(alk_store):
         await drain(host)
     await drain(app, advance=True)
