@@ -6,7 +6,8 @@ import contextlib
 import pytest
 from task_rig import OnEveryEngine
 
-from alkstore_core import App, Fail, Snooze
+from alkstore_core import App, Fail, ManualClock, Snooze
+from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 
 
@@ -27,9 +28,16 @@ class TestAsyncDrain(OnEveryEngine):
         assert [each.result for each in await drain(app)] == [0, 1, 2]
 
 
+@pytest.fixture
+def patient(monkeypatch):
+    """Turn off the fallback that moves the clock after a second, which a busy machine can reach."""
+    monkeypatch.setattr("alkstore_mem.testing._draining.STUCK_AFTER_S", 3600)
+
+
 class TestClock(OnEveryEngine):
     """`advance` moves the clock under a running job only to end that job's wait."""
 
+    @pytest.mark.usefixtures("patient")
     @pytest.mark.parametrize("delay", [0, 100])
     @pytest.mark.parametrize("advance", [True, 3600])
     async def test_the_clock_stands_after_the_awaited_job(self, app, clock, delay, advance):
@@ -53,6 +61,7 @@ class TestClock(OnEveryEngine):
         assert ["acked"] * 3 == [each.outcome for each in await drain(app, advance=advance)]
         assert [("child", delay), ("parent", delay), ("later", delay + 10)] == times
 
+    @pytest.mark.usefixtures("patient")
     async def test_a_check_for_a_result_skips_no_time(self, app, clock):
         """A job checks many times for a result that is not due within `advance`, and snoozes. The
         clock does not move during the checks, so the job runs after every snooze.
@@ -67,6 +76,8 @@ class TestClock(OnEveryEngine):
             for _ in range(20):
                 with pytest.raises(TimeoutError):
                     await slow.ref(ref).result(timeout=0)
+            with pytest.raises(TimeoutError):
+                await slow.ref(ref).result(timeout=0.05)
             times.append(clock.now() - start)
             raise Snooze(2)
 
@@ -76,25 +87,59 @@ class TestClock(OnEveryEngine):
 
     @pytest.mark.slow
     @pytest.mark.parametrize("crashed", [False, True], ids=["delayed", "crashed"])
-    async def test_a_job_that_keeps_polling_gets_its_result(self, app, store, crashed):
+    async def test_a_job_that_keeps_polling_gets_its_result(self, app, store, clock, crashed):
         """The clock moves in the end, to the awaited job's time or past its worker's claim."""
+        start = clock.now()
 
         @app.task(name="child", keep_result="1d")
         async def child() -> int:
-            return 1
+            return clock.now() - start
 
         @app.task
         async def parent(ref: str) -> int:
             while True:
                 with contextlib.suppress(TimeoutError):
-                    return await child.ref(ref).result(timeout=0)
+                    await child.ref(ref).result(timeout=0)
+                    break
+            await asyncio.sleep(0.05)
+            return clock.now() - start
 
         ref = await child.using(delay=0 if crashed else 5).enqueue()
         if crashed:
             assert await store.queue("child").claim_one("crashes")
         await parent.enqueue(ref.id)
         handled = await drain(app, advance=300)
-        assert [("acked", 1)] * 2 == [(each.outcome, each.result) for each in handled]
+        expected = [("acked", 300 if crashed else 5)] * 2
+        assert expected == [(each.outcome, each.result) for each in handled]
+
+
+@pytest.mark.usefixtures("patient")
+async def test_an_unrelated_delayed_job_does_not_move_the_clock_under_a_job():
+    """Neither short checks for a result nor the end of a wait let the clock run on to another
+    job's time. The parent's claim lasts beyond a wait that ends exactly with `advance`.
+    """
+    app, clock, times = App(), ManualClock(0), []
+
+    @app.task(keep_result="1d")
+    async def note(name: str) -> None:
+        times.append((name, clock.now()))
+
+    @app.task
+    async def parent() -> None:
+        unrelated = await note.using(delay=50).enqueue("unrelated")
+        for _ in range(200):
+            with pytest.raises(TimeoutError):
+                await unrelated.result(timeout=0)
+        await (await note.using(delay=5).enqueue("child")).result()
+        await note("parent")
+        await (await note.using(delay=95).enqueue("last")).result()
+        await clock.advance(30)
+
+    async with MemStore(clock=clock) as store:
+        with app.use_store(store):
+            await parent.enqueue()
+            assert ["acked"] * 4 == [each.outcome for each in await drain(app, advance=100)]
+    assert [("child", 5), ("parent", 5), ("unrelated", 50), ("last", 100)] == times
 
 
 @pytest.mark.parametrize("fails", [False, True])
