@@ -80,6 +80,34 @@ async def test_task_chooses_what_happens_next(load, monkeypatch, status, outcome
     assert [outcome] == await outcomes(page.app)
 
 
+async def test_server_error_is_retried(load, monkeypatch):
+    """`fetch` retries a response with the status 500."""
+    page = await load("retries.md", "def fetch")
+    response = httpx.Response(500, request=httpx.Request("GET", "https://example.org"))
+    monkeypatch.setattr(httpx, "get", lambda _: response)
+    await page.fetch.enqueue("https://example.org")
+    assert ["retried"] == await outcomes(page.app)
+
+
+async def test_unanswered_approval_ends_the_workflow(load, alk_store):
+    """`checkout` returns when its wait for an approval times out."""
+    page = await load("../workflows/workflows.md", "def checkout")
+    with page.app.use_store(alk_store):
+        ref = await page.checkout.enqueue(8)
+        await drain(page.app, advance=True)
+        assert "unanswered" == await ref.result()
+
+
+async def test_workflow_writes_in_an_async_session(load):
+    """`pay_async` commits its row through an async session."""
+    page = await load("../workflows/workflows.md", "def pay_async")
+    query("CREATE TABLE ledger (cents INTEGER)")
+    await page.pay_async.enqueue(500)
+    await drain(page.pay_async)
+    await page.Session.kw["bind"].dispose()
+    assert [(500,)] == query("SELECT cents FROM ledger")
+
+
 async def test_retry_skips_the_customers_who_have_their_points(load):
     """`award_points` fails at its second customer. The retry does not repeat the first."""
     page = await load("exactly-once.md", "def award_points")

@@ -31,7 +31,8 @@ def postgres(page, environment, request):
     """Add an empty database, if the page asks for one."""
     if "DATABASE_URL" in page.read_text(encoding="utf-8"):
         url = request.getfixturevalue("postgres_url").replace(":", "+psycopg:", 1)
-        return environment | {"DATABASE_URL": url}
+        testing = url.replace("+psycopg:", "+asyncpg:", 1)
+        return environment | {"DATABASE_URL": url, "TEST_DATABASE_URL": testing}
     return environment
 
 
@@ -67,8 +68,9 @@ def test_each_framework_guide_works(page, tmp_path, request):
     here.mkdir()
     environment = postgres(page, surroundings(tmp_path), request) | {
         "PORT": free_port(),
-        # The pages use none, and those of the workspace take long to load.
+        # The pages use only ours, and the others of the workspace take long to load.
         "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+        "PYTEST_PLUGINS": "alkstore_mem.pytest_plugin",
     }
     command(tmp_path, "pip", PIP)
     if shutil.which("curl") is None:
@@ -98,6 +100,17 @@ def test_the_fastapi_guide_works_in_litestar(tmp_path, request):
     page = tmp_path / "litestar.md"
     page.write_text(text, encoding="utf-8")
     test_each_framework_guide_works(page, tmp_path, request)
+
+
+def test_the_outbox_guide_delivers_its_messages(tmp_path):
+    """The outbox guide stores a message in a synchronous transaction and one in an async session.
+    Its worker delivers both.
+    """
+    here = tmp_path / "newcomer"
+    here.mkdir()
+    environment = surroundings(tmp_path) | {"ALKSTORE_URL": "sqlite:///app.db", "PYTHONPATH": "."}
+    errors = walk(ROOT / "docs/messaging/outbox.md", tmp_path, here, environment, patience=50)
+    assert "Traceback" not in errors
 
 
 def test_a_shell_syntax_error_is_reported(tmp_path):
