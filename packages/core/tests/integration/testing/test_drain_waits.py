@@ -30,7 +30,7 @@ class TestAsyncDrain(OnEveryEngine):
 
 @pytest.fixture
 def patient(monkeypatch):
-    """Turn off the fallback that moves the clock after a second, which a busy machine can reach."""
+    """Keep a job on a busy machine from counting as stuck, which would move the clock."""
     monkeypatch.setattr("alkstore_mem.testing._draining.STUCK_AFTER_S", 3600)
 
 
@@ -85,10 +85,21 @@ class TestClock(OnEveryEngine):
         await drain(app, advance=9)
         assert [0, 2, 4, 6, 8] == times
 
+    async def test_a_claim_without_an_end_can_be_renewed(self, app):
+        """The renewal under a wait does not overflow."""
+
+        @app.task(keep_result="1d", visibility_timeout=2**63 - 1)
+        async def count(n: int) -> int:
+            return n and 1 + await (await count.using(delay=5).enqueue(n - 1)).result()
+
+        await count.enqueue(1)
+        assert [0, 1] == [each.result for each in await drain(app, advance=True)]
+
     @pytest.mark.slow
     @pytest.mark.parametrize("crashed", [False, True], ids=["delayed", "crashed"])
-    async def test_a_job_that_keeps_polling_gets_its_result(self, app, store, clock, crashed):
+    async def test_a_polling_job_gets_its_result(self, app, store, clock, crashed, monkeypatch):
         """The clock moves in the end, to the awaited job's time or past its worker's claim."""
+        monkeypatch.setattr("alkstore_mem.testing._draining.STUCK_AFTER_S", 1)
         start = clock.now()
 
         @app.task(name="child", keep_result="1d")

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from attrs import Factory, define, frozen
 
 from alkstore_core import DatabaseError, Job, ManualClock, Store
+from alkstore_core.integers import saturating_add
 from alkstore_core.testing_support import Rehearsal, error_of, fire_queue_schedules
 
 if TYPE_CHECKING:
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
     from alkstore_core.testing_support import Drain, Run
     from alkstore_core.worker import Outcome
 
-STUCK_AFTER_S: Final = 1
+STUCK_AFTER_S: Final = 0.1
 """How long a job may poll for a result, or wait for one that is not due, before the clock moves."""
 
 
@@ -171,7 +172,7 @@ class Draining:
             seconds = max(min(upcoming, default=end) - now, 1)
             for handle in [run.handle for run in self._running]:
                 # A worker would renew the claim while this time passes.
-                await handle.heartbeat(seconds + handle.job.visibility_timeout_s)
+                await handle.heartbeat(saturating_add(seconds, handle.job.visibility_timeout_s))
             await self.on_clock(clock.advance(seconds))
 
     def _needs_time(self, upcoming: list[int]) -> bool:
