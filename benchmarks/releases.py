@@ -14,6 +14,7 @@ ROOT = Path(__file__).parents[1]
 BASELINE = "79606609"
 """Release 0.7."""
 RELEASE_0_8 = "638d663c"
+RELEASE_0_9 = "f1ba42a7"
 
 
 @contextmanager

@@ -9,8 +9,8 @@ import pytest
 
 pytestmark = [pytest.mark.slow, pytest.mark.repeat]
 
-# These unpack and compile release 0.8, which is slow.
-AGAINST_0_8 = {"django-enqueue", "epochs", "start-up", "steps"}
+# These unpack and compile an earlier release, which is slow.
+AGAINST_RELEASE = {"django-enqueue", "epochs", "last-release", "start-up", "steps"}
 
 
 def _bench(*arguments, engine="postgres"):
@@ -24,7 +24,7 @@ def _workloads(engine):
 
 
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("part", ["own", "shared", "against_0_8"])
+@pytest.mark.parametrize("part", ["own", "shared", "against_release"])
 def test_benchmark_workloads_report_measurements_in_a_tiny_run(
     tmp_path, server_url, monkeypatch, part
 ):
@@ -33,8 +33,8 @@ def test_benchmark_workloads_report_measurements_in_a_tiny_run(
     """
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", server_url)
     every, shared = _workloads("postgres") - {"contract"}, _workloads("sqlite")
-    own = every - shared - AGAINST_0_8
-    names = {"own": own, "shared": every & shared, "against_0_8": AGAINST_0_8}[part]
+    own = every - shared - AGAINST_RELEASE
+    names = {"own": own, "shared": every & shared, "against_release": AGAINST_RELEASE}[part]
     output = tmp_path / "bench.json"
 
     printed = _bench(
