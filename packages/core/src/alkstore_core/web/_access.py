@@ -10,8 +10,10 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
+from alkstore_core._store.records import Records, record
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.integers import check_class
+from alkstore_core.support.stored_names import WEB_SECRET_KEY
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -20,6 +22,7 @@ if TYPE_CHECKING:
     from starlette.responses import Response
 
     from alkstore_core.clock import Clock
+    from alkstore_core.store import Store
 
 COOKIE: Final = "alkstore_status"
 
@@ -145,6 +148,19 @@ class Access:
     def _mac(self, purpose: str, text: str) -> str:
         message = f"{purpose}\0{text}".encode("utf-8", "surrogatepass")
         return hmac.digest(self._key, message, "sha256").hex()
+
+
+async def read_shared_secret(store: Store) -> bytes:
+    """Read the signing key that all server processes share. The first to ask creates it.
+
+    Raises:
+        DatabaseError: The database call failed, or the store has no records.
+
+    """
+    records = Records(store)
+    while (stored := await records.get(WEB_SECRET_KEY)) is None:
+        await records.replace(None, record(WEB_SECRET_KEY, secrets.token_hex()))
+    return stored.value.encode()
 
 
 def _checked(token: str) -> bytes:

@@ -7,10 +7,9 @@ from typing import TYPE_CHECKING
 
 from alkstore_core.clock import SystemClock
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.web._access import Access
+from alkstore_core.web._access import Access, read_shared_secret
 from alkstore_core.web._rendering import Pages
 from alkstore_core.web._routes import build_app
-from alkstore_core.web._secret import shared_secret
 from alkstore_core.web._sharded import sharded_app
 from alkstore_core.worker import App
 
@@ -57,7 +56,7 @@ def status_app(
         return sharded_app(openers, token, title, actions=actions)
     # Without an access token, server processes need a shared key to verify each other's CSRF
     # tokens. A read-only page has no forms to protect, so it stores no key in the database.
-    shared = functools.partial(shared_secret, store) if token is None and actions else None
+    shared = functools.partial(read_shared_secret, store) if token is None and actions else None
     access = Access(token, SystemClock(), shared)
     return build_app(store, access, Pages(access, title, actions=actions), actions=actions)
 

@@ -13,7 +13,6 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from alkstore_core._metrics_page import MetricsPage
-from alkstore_core._runtime.singleflight import SingleFlight
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, InvalidArgument, NotSupported
 from alkstore_core.web._login import LoginPages
 from alkstore_core.web._rendering import ASSETS, HEADERS, Pages
@@ -62,10 +61,9 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
         # Actions have no timeout: an interrupted action could not tell the user what it changed.
         return Route(path, guarded(access, login_pages, endpoint, None), methods=["POST"])
 
-    single_flight = SingleFlight()
-    seen = StorePages(store, pages, single_flight)
-    jobs = JobPages(store, pages, single_flight)
-    failures = FailurePages(store, pages, single_flight)
+    seen = StorePages(store, pages, access)
+    jobs = JobPages(store, pages, access)
+    failures = FailurePages(store, pages, access)
     schedules = SchedulePages(store, pages, access)
     bulk = BulkPages(store, pages, access)
     consumers = ConsumerPages(store, pages, access)
@@ -76,7 +74,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
 
     routes = [
         get("/", seen.overview),
-        get("/tasks", TaskPages(store, pages, single_flight).tasks),
+        get("/tasks", TaskPages(store, pages, access).tasks),
         get("/schedules", schedules.schedules),
         get("/workers", seen.workers),
         get("/retries", failures.retries),
@@ -96,8 +94,8 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
         *(Route(f"/{name}", pages.asset) for name in ASSETS),
     ]
     if actions:
-        doing = Actions(store, access)
-        controls = Controls(store, access)
+        doing = Actions(store, pages, access)
+        controls = Controls(store, pages, access)
         conversations = Conversations(store, access, jobs)
         groups = GroupPages(store, pages, access)
         routes += [

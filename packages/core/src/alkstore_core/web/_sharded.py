@@ -20,12 +20,11 @@ from alkstore_core.clock import SystemClock
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.tasks._stores.stores import call
 from alkstore_core.web import _routes
-from alkstore_core.web._access import Access
+from alkstore_core.web._access import Access, read_shared_secret
 from alkstore_core.web._embedded import EmbeddedPage, detour, unavailable
 from alkstore_core.web._login import LoginPages, own_form
 from alkstore_core.web._places import Place, directory
 from alkstore_core.web._rendering import ASSETS, Pages, see_other
-from alkstore_core.web._secret import shared_secret
 
 if TYPE_CHECKING:
     from starlette.requests import Request
@@ -134,4 +133,4 @@ class _Shards:
 
     async def _secret(self, shard: str | None) -> bytes:
         store = await self.open(shard)
-        return await call(store, lambda _: shared_secret(store))
+        return await call(store, lambda _: read_shared_secret(store))

@@ -16,13 +16,13 @@ from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
+from alkstore_core.web._views.endpoints import Endpoints
 
 if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.store import Store
-    from alkstore_core.web._access import Access, Visit
+    from alkstore_core.web._access import Visit
     from alkstore_core.web._params import Form
 
 AGES: Final[dict[str, int | None]] = {
@@ -39,12 +39,8 @@ class PartlyDone(Exception):  # noqa: N818 - it describes an outcome for the use
     """An action failed after part of it had been committed."""
 
 
-class Actions:
+class Actions(Endpoints):
     """The endpoints that redrive and delete dead jobs."""
-
-    def __init__(self, store: Store, access: Access) -> None:
-        self._store = store
-        self._access = access
 
     async def redrive(self, request: Request, visit: Visit) -> Response:
         """Redrive one dead job, the selected jobs, or all the jobs that the page showed."""

@@ -12,7 +12,7 @@ from alkstore_core._display.states import state_label
 from alkstore_core._job_records.ids import digest
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
-from alkstore_core.fleet import Fleet, SearchTimeout
+from alkstore_core.fleet import SearchTimeout
 from alkstore_core.fleet._actions.targets import Action, Bound
 from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._picks import Pick
@@ -23,6 +23,7 @@ from alkstore_core.web._job_filters import asked_fields, job_filter
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.actions import PartlyDone
+from alkstore_core.web._views.endpoints import Endpoints
 from alkstore_core.web._views.jobs import PAGE
 from alkstore_core.web._views.progress import Progress, use_once
 
@@ -32,9 +33,7 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.store import Store
-    from alkstore_core.web._access import Access, Visit
-    from alkstore_core.web._rendering import Pages
+    from alkstore_core.web._access import Visit
 
 ACTIONS: Final[dict[Action, str]] = {
     "cancel": "cancelled",
@@ -52,14 +51,8 @@ _ADVICE: Final = "Nothing was changed. Go back and reload to count again."
 _SELECTION: Final = ("selected", "pick", "source")
 
 
-class BulkPages:
+class BulkPages(Endpoints):
     """The endpoints that act on the matches of a search, or on ticked jobs."""
-
-    def __init__(self, store: Store, pages: Pages, access: Access) -> None:
-        self._store = store
-        self._fleet = Fleet(store)
-        self._pages = pages
-        self._access = access
 
     async def confirm(self, request: Request, visit: Visit) -> Response:
         """List the jobs that an action would change, and ask for confirmation."""

@@ -9,13 +9,13 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._state.frameworks import shown_payload
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._actions import stream_plans as plans
 from alkstore_core.support.times import datetime_of, parse_past_time
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
+from alkstore_core.web._views.endpoints import Endpoints
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -23,21 +23,13 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.store import Store
-    from alkstore_core.web._access import Access, Visit
-    from alkstore_core.web._rendering import Pages
+    from alkstore_core.web._access import Visit
 
 PAUSE_WAIT_S: Final = 12
 
 
-class ConsumerPages:
+class ConsumerPages(Endpoints):
     """The endpoints for consumers and trims. A GET of an action asks, and a POST carries it out."""
-
-    def __init__(self, store: Store, pages: Pages, access: Access) -> None:
-        self._store = store
-        self._fleet = Fleet(store)
-        self._pages = pages
-        self._access = access
 
     async def consumer(self, request: Request, visit: Visit) -> Response:
         """Show a consumer's state, and the event that blocks it."""

@@ -8,40 +8,35 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._store.records import Records
-from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._actions.cancelling import cancel_job
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
+from alkstore_core.web._views.endpoints import Endpoints
 
 if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.store import Store
-    from alkstore_core.web._access import Access, Visit
+    from alkstore_core.web._access import Visit
     from alkstore_core.web._params import Source
 
 
-class Controls:
+class Controls(Endpoints):
     """The endpoints that control queues and jobs. Each redirects to a page with the outcome."""
-
-    def __init__(self, store: Store, access: Access) -> None:
-        self._store = store
-        self._access = access
 
     async def pause(self, request: Request, visit: Visit) -> Response:
         """Pause a queue."""
         source = await self._source(request, visit)
-        await Fleet(self._store).pause(source.jobs)
+        await self._fleet.pause(source.jobs)
         return see_other(source.url("queue"))
 
     async def resume(self, request: Request, visit: Visit) -> Response:
         """Resume a queue."""
         source = await self._source(request, visit)
-        was_paused = await Fleet(self._store).resume(source.jobs)
+        was_paused = await self._fleet.resume(source.jobs)
         return self._report(source, "resumed" if was_paused else "not-paused")
 
     async def cancel(self, request: Request, visit: Visit) -> Response:
@@ -67,7 +62,7 @@ class Controls:
             (why,) = await explain(self._store, (job,))
             if why and not why.can_run_now:
                 raise HTTPException(409, f"Job {job_id} cannot run now: it is waiting for {why}.")
-        if not await Fleet(self._store).run_now(source.target, job_id):
+        if not await self._fleet.run_now(source.target, job_id):
             raise HTTPException(409, f"Job {job_id} is no longer delayed.")
         return self._report(source, f"ready:{job_id}")
 
@@ -75,7 +70,7 @@ class Controls:
         """Discard the message that holds a job, if it is still the one that the page has shown."""
         await own_form(request, self._access, visit)
         ref, message = (request.query_params.get(name, "") for name in ("ref", "message"))
-        is_done = await Fleet(self._store).discard_message(ref, message_id=message)
+        is_done = await self._fleet.discard_message(ref, message_id=message)
         done = self._access.sign("discarded" if is_done else "not-discarded")
         return see_other(url("job", ref=ref, done=done))
 
@@ -85,8 +80,8 @@ class Controls:
         task, schedule = (request.query_params.get(name, "") for name in ("task", "schedule"))
         if bool(task) == bool(schedule):
             raise HTTPException(400, "The URL must name one task or one schedule.")
-        fleet = Fleet(self._store)
-        job_id = await (fleet.run_periodic(task) if task else fleet.run_schedule(schedule))
+        run = self._fleet.run_periodic if task else self._fleet.run_schedule
+        job_id = await run(task or schedule)
         if job_id is None:
             raise HTTPException(404, f"No periodic task or schedule is named {task or schedule!r}.")
         return see_other(url("./", done=self._access.sign(f"ready:{job_id}")))

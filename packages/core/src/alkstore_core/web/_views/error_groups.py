@@ -10,7 +10,7 @@ from starlette.datastructures import QueryParams
 from alkstore_core._state.celery_messages import redrive_job
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError
-from alkstore_core.fleet import Fleet, JobFilter
+from alkstore_core.fleet import JobFilter
 from alkstore_core.fleet._actions.targets import BATCH, Action, Bound
 from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._picks import Pick
@@ -26,6 +26,7 @@ from alkstore_core.web._views.bulk import (
     check_digest,
     ids_field,
 )
+from alkstore_core.web._views.endpoints import Endpoints
 from alkstore_core.web._views.jobs import PAGE
 from alkstore_core.web._views.progress import use_once
 
@@ -33,21 +34,13 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.store import Store
-    from alkstore_core.web._access import Access, Visit
-    from alkstore_core.web._rendering import Pages
+    from alkstore_core.web._access import Visit
 
 _CONCURRENT_REDRIVES: Final = 8
 
 
-class GroupPages:
+class GroupPages(Endpoints):
     """The endpoints for an error group. A GET asks for confirmation, and a POST acts."""
-
-    def __init__(self, store: Store, pages: Pages, access: Access) -> None:
-        self._store = store
-        self._fleet = Fleet(store)
-        self._pages = pages
-        self._access = access
 
     async def confirm(self, action: Action, route: str, request: Request, visit: Visit) -> Response:
         """Count the group's jobs, and load only those to show, so that any size is quick."""

@@ -17,6 +17,7 @@ from alkstore_core.fleet._reasons import WaitReason, explain
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import MAX_JOBS, error_groups, retry_groups, retry_members
 from alkstore_core.web._retries import failed_jobs, retried_steps
+from alkstore_core.web._views.endpoints import Endpoints
 from alkstore_core.web._views.jobs import PAGE
 
 if TYPE_CHECKING:
@@ -24,12 +25,10 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core._runtime.singleflight import SingleFlight
     from alkstore_core.store import Store
     from alkstore_core.values import Job
     from alkstore_core.web._access import Visit
     from alkstore_core.web._params import Source
-    from alkstore_core.web._rendering import Pages
 
 SCAN: Final = 20_000
 """The most live jobs that one request scans per queue. Their errors are not indexed for search."""
@@ -48,13 +47,8 @@ class Matches:
     following: int | None = None
 
 
-class FailurePages:
+class FailurePages(Endpoints):
     """The error and retry pages. Each covers all queues, or the one in the URL."""
-
-    def __init__(self, store: Store, pages: Pages, single_flight: SingleFlight) -> None:
-        self._store = store
-        self._pages = pages
-        self._single_flight = single_flight
 
     async def errors(self, request: Request, visit: Visit) -> Response:
         """Show dead jobs grouped by error, the largest group first."""

@@ -9,12 +9,12 @@ from starlette.exceptions import HTTPException
 from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
-from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.support.stored_names import OUTCOME_PART
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
+from alkstore_core.web._views.endpoints import Endpoints
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -24,8 +24,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._state.last_runs import LastRun
     from alkstore_core.store import Store
-    from alkstore_core.web._access import Access, Visit
-    from alkstore_core.web._rendering import Pages
+    from alkstore_core.web._access import Visit
     from alkstore_core.worker import TaskSchedule
 
 PAGE: Final = 50
@@ -50,13 +49,8 @@ async def stored_refs(store: Store, runs: Iterable[LastRun | None]) -> set[str]:
     return found
 
 
-class SchedulePages:
+class SchedulePages(Endpoints):
     """Lists and controls schedules. An action redirects back to the list that it came from."""
-
-    def __init__(self, store: Store, pages: Pages, access: Access) -> None:
-        self._store = store
-        self._pages = pages
-        self._access = access
 
     async def schedules(self, request: Request, visit: Visit) -> Response:
         """List one page of the schedules whose names start with the filter."""
@@ -79,16 +73,16 @@ class SchedulePages:
     async def run(self, request: Request, visit: Visit) -> Response:
         """Enqueue an extra job for a schedule now, in addition to its regular runs."""
         name = await self._name(request, visit)
-        job_id = await Fleet(self._store).run_task_schedule(name)
+        job_id = await self._fleet.run_task_schedule(name)
         return self._report(request, name, f"ready:{job_id}" if job_id is not None else None)
 
     async def delete(self, request: Request, visit: Visit) -> Response:
         """Delete a task schedule or, with `kind=periodic`, remove a periodic task from the list."""
         name = await self._name(request, visit)
         if request.query_params.get("kind") == "periodic":
-            await Fleet(self._store).forget_periodic(name)
+            await self._fleet.forget_periodic(name)
             return see_other(url("./", done=self._access.sign("unlisted")))
-        deleted = await Fleet(self._store).delete_task_schedule(name)
+        deleted = await self._fleet.delete_task_schedule(name)
         return self._report(request, name, "unscheduled" if deleted else None)
 
     async def pause(self, request: Request, visit: Visit) -> Response:
@@ -100,8 +94,8 @@ class SchedulePages:
         return await self._set_paused(request, visit, paused=False)
 
     async def _set_paused(self, request: Request, visit: Visit, *, paused: bool) -> Response:
-        name, fleet = await self._name(request, visit), Fleet(self._store)
-        change = fleet.pause_schedule if paused else fleet.resume_schedule
+        name = await self._name(request, visit)
+        change = self._fleet.pause_schedule if paused else self._fleet.resume_schedule
         outcome = "schedule-paused" if paused else "schedule-resumed"
         if request.query_params.get("kind") != "periodic":
             exists = await change(name, kind="task_schedule") is not None

@@ -14,7 +14,6 @@ from alkstore_core._state.selection import total
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.errors import NotSupported
-from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._checks.attention import findings_by_worker, needs_attention
 from alkstore_core.fleet._checks.scope import parts_of
 from alkstore_core.fleet._fleet import OptionalFleet
@@ -25,6 +24,7 @@ from alkstore_core.web import _params as reading
 from alkstore_core.web._attention import arrange, buttons
 from alkstore_core.web._charts import history
 from alkstore_core.web._rendering import download
+from alkstore_core.web._views.endpoints import Endpoints
 from alkstore_core.web._views.schedules import stored_refs, undeclared_tasks
 
 if TYPE_CHECKING:
@@ -33,12 +33,9 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core._runtime.singleflight import SingleFlight
-    from alkstore_core.store import Store
     from alkstore_core.streams import StreamHandle
     from alkstore_core.values import StreamBounds, StreamEvent
     from alkstore_core.web._access import Visit
-    from alkstore_core.web._rendering import Pages
 
 PAGE: Final = 50
 
@@ -46,13 +43,8 @@ _FIRST_SCHEDULES: Final = 10
 _GUESSES: Final = 6
 
 
-class StorePages:
+class StorePages(Endpoints):
     """The endpoints for the overview, the workers, streams and events."""
-
-    def __init__(self, store: Store, pages: Pages, single_flight: SingleFlight) -> None:
-        self._store = store
-        self._pages = pages
-        self._single_flight = single_flight
 
     async def overview(self, request: Request, visit: Visit) -> Response:
         """Show what needs attention, then the charts and counts for the whole store."""
@@ -104,7 +96,7 @@ class StorePages:
     async def workers(self, _: Request, visit: Visit) -> Response:
         """List the live worker processes, starting with those that a finding names."""
         try:
-            workers, unsupported = await Fleet(self._store).workers(), None
+            workers, unsupported = await self._fleet.workers(), None
         except NotSupported as error:
             workers, unsupported = [], str(error)
         now, started = await self._store.now(), (await Activity.read(self._store)).started

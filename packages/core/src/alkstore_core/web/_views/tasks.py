@@ -8,26 +8,18 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._state.celery_messages import uncounted_failures
 from alkstore_core.errors import NotSupported
-from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._task_summaries import ORDERS, PERIODS, TEXT_ORDERS, arrange
+from alkstore_core.web._views.endpoints import Endpoints
 
 if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core._runtime.singleflight import SingleFlight
-    from alkstore_core.store import Store
     from alkstore_core.web._access import Visit
-    from alkstore_core.web._rendering import Pages
 
 
-class TaskPages:
+class TaskPages(Endpoints):
     """The endpoint that lists tasks."""
-
-    def __init__(self, store: Store, pages: Pages, single_flight: SingleFlight) -> None:
-        self._store = store
-        self._pages = pages
-        self._single_flight = single_flight
 
     async def tasks(self, request: Request, visit: Visit) -> Response:
         """List the tasks that match the filter, in the requested order."""
@@ -41,7 +33,7 @@ class TaskPages:
         found, unsupported = [], None
         try:
             found = await self._single_flight.run(
-                ("tasks", period), lambda: Fleet(self._store).tasks(period=PERIODS[period])
+                ("tasks", period), lambda: self._fleet.tasks(period=PERIODS[period])
             )
         except NotSupported as error:
             unsupported = str(error)
