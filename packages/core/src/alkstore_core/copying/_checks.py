@@ -78,7 +78,7 @@ async def check_idle(source: Runtime) -> None:
     ):
         raise CopyRefused(f"the source cannot be read completely: {problem}")
     await _check_no_writer(source)
-    await _check_no_leader(session, "source")
+    await check_no_scheduler(session, "source")
     for queue in await session.names("queue"):
         claimed = (await session.stats(queue)).processing
         if claimed:
@@ -101,11 +101,6 @@ async def check_idle(source: Runtime) -> None:
         )
 
 
-async def check_no_scheduler(target: Runtime) -> None:
-    """Raise `CopyRefused` if a scheduler runs on the target and would fire copied schedules."""
-    await _check_no_leader(target.session(), "target")
-
-
 async def _check_no_writer(source: Runtime) -> None:
     """Detect an open write transaction. This works only on engines with a single writer."""
     try:
@@ -116,7 +111,8 @@ async def _check_no_writer(source: Runtime) -> None:
         ) from error
 
 
-async def _check_no_leader(session: Session, which: str) -> None:
+async def check_no_scheduler(session: Session, which: str) -> None:
+    """Raise `CopyRefused` if a scheduler runs. On the target, it would fire copied schedules."""
     if any(lock.name == SCHEDULER_LOCK for lock in await session.list_locks()):
         raise CopyRefused(
             f"a scheduler runs the schedules of the {which}: stop run_schedules there"

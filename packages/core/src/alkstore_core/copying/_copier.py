@@ -11,7 +11,7 @@ from alkstore_core.copying._finished_jobs import FinishedCopier
 from alkstore_core.copying._keyed_records import RecordCopier
 from alkstore_core.copying._markers import copy_reports, copy_starts
 from alkstore_core.copying._reader import NUMBERED, Rows, number_of, read_named, take_census
-from alkstore_core.copying._report import CopyProgress, CopyReport
+from alkstore_core.copying._report import CopyReport, Stage
 from alkstore_core.copying._verify import Different, Verifier, check_named
 from alkstore_core.errors import CopyRefused, DatabaseError, InvalidArgument
 from alkstore_core.integers import check_i64
@@ -69,14 +69,11 @@ async def copy_store(
     return await _Copier(*sides, rows, progress, map_to).run()
 
 
-class _Copier:
+class _Copier(Stage):
     def __init__(
         self, source: Runtime, target: Runtime, batch: int, on_progress: OnProgress, map_to: MapTo
     ) -> None:
-        self._source = source
-        self._target = target
-        self._batch = batch
-        self._on_progress = on_progress
+        super().__init__(source, target, batch, on_progress)
         self._verifier = Verifier(source, target, batch, on_progress, map_to)
         self._records = RecordCopier(source, target, batch, on_progress)
         self._finished = FinishedCopier(source, target, batch, on_progress)
@@ -86,7 +83,7 @@ class _Copier:
         self._source.session()
         await check_distinct(self._source, self._target)
         await check_idle(self._source)
-        await check_no_scheduler(self._target)
+        await check_no_scheduler(self._target.session(), "target")
         await self._records.check_supported()
         await self._finished.check_supported()
         census = await take_census(self._source, self._batch, self._on_progress)
@@ -137,9 +134,7 @@ class _Copier:
                     await copy_starts(self._source.session(), session, page, numbers)
 
             await marked.advance(load, {kind: last}, {kind: done})
-            if self._on_progress is not None:
-                total = census.counts[kind]
-                self._on_progress(CopyProgress(step="copying", kind=kind, done=done, total=total))
+            self._report_progress("copying", kind, done, census.counts[kind])
 
     async def _put(self, marked: TargetWriter, kind: RecordKind, rows: Named) -> None:
         """Write consumers or schedules to the target.
@@ -154,9 +149,7 @@ class _Copier:
                 await session.load(kind, page)
 
             await marked.advance(load, {}, {kind: start + len(page)})
-            if self._on_progress is not None:
-                done, total = start + len(page), len(records)
-                self._on_progress(CopyProgress(step="copying", kind=kind, done=done, total=total))
+            self._report_progress("copying", kind, start + len(page), len(records))
 
     async def _check_named(self, census: Census, consumers: Named) -> None:
         found = await read_named(self._target, "schedules", self._batch)

@@ -10,7 +10,7 @@ import functools
 from typing import TYPE_CHECKING
 
 from alkstore_core.copying._reader import PAGE_BYTES
-from alkstore_core.copying._report import CopyProgress
+from alkstore_core.copying._report import Stage
 from alkstore_core.copying._verify import Different
 from alkstore_core.errors import CopyRefused
 
@@ -19,7 +19,6 @@ if TYPE_CHECKING:
 
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core._store.copy_marker import TargetWriter
-    from alkstore_core.copying._report import OnProgress
     from alkstore_core.spi import FinishedJob, Session
 
 
@@ -28,16 +27,8 @@ async def has_finished(session: Session) -> bool:
     return bool(await session.scan_finished("", 1, 1))
 
 
-class FinishedCopier:
+class FinishedCopier(Stage):
     """Copies the finished jobs of one store to another."""
-
-    def __init__(
-        self, source: Runtime, target: Runtime, batch: int, on_progress: OnProgress
-    ) -> None:
-        self._source = source
-        self._target = target
-        self._batch = batch
-        self._on_progress = on_progress or (lambda _: None)
 
     async def check_supported(self) -> None:
         """Raise `CopyRefused` if the target cannot store the source's finished jobs."""
@@ -53,9 +44,7 @@ class FinishedCopier:
         async for page in self._pages(self._source):
             done += len(page)
             await marked.advance(functools.partial(_add, page), {}, {"finished_jobs": done})
-            self._on_progress(
-                CopyProgress(step="copying", kind="finished_jobs", done=done, total=None)
-            )
+            self._report_progress("copying", "finished_jobs", done, None)
 
     async def verify(self) -> int:
         """Compare both stores' jobs and return how many match, or raise `Different`."""
@@ -75,9 +64,7 @@ class FinishedCopier:
                 _check_expired(new, await self._source.engine.now(), "source")
                 new = await anext(target, None)
         if count:
-            self._on_progress(
-                CopyProgress(step="verifying", kind="finished_jobs", done=count, total=count)
-            )
+            self._report_progress("verifying", "finished_jobs", count, count)
         return count
 
     async def _pages(self, side: Runtime) -> AsyncIterator[list[FinishedJob]]:

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._job_records.layout import for_copy
 from alkstore_core._state.schedule_notices import unknown_clock
 from alkstore_core._store.records import PREVIEW_LENGTH, load_previews
-from alkstore_core.copying._report import CopyProgress
+from alkstore_core.copying._report import Stage
 from alkstore_core.copying._verify import Different
 from alkstore_core.errors import CopyRefused, NotSupported
 from alkstore_core.spi import PINNED, RecordWrite
@@ -39,9 +39,7 @@ from alkstore_core.support.stored_names import (
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable
 
-    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core._store.copy_marker import TargetWriter
-    from alkstore_core.copying._report import OnProgress
     from alkstore_core.spi import RecordPreview, Session, StoredRecord
 
 TRANSIENT: Final = (
@@ -94,16 +92,8 @@ async def has_records(session: Session) -> bool:
         return await anext(pages, None) is not None
 
 
-class RecordCopier:
+class RecordCopier(Stage):
     """Copies the records of one store to another."""
-
-    def __init__(
-        self, source: Runtime, target: Runtime, batch: int, on_progress: OnProgress
-    ) -> None:
-        self._source = source
-        self._target = target
-        self._batch = min(batch, _PAGE)
-        self._on_progress = on_progress
 
     async def check_supported(self) -> None:
         """Raise `CopyRefused` if the target cannot store the source's records."""
@@ -125,17 +115,14 @@ class RecordCopier:
             async for found in scan:
                 page.append(found)
                 size += len(found.value)
-                if len(page) >= self._batch or size >= RECORD_BATCH_BYTES:
+                if len(page) >= min(self._batch, _PAGE) or size >= RECORD_BATCH_BYTES:
                     break
             if not page:
                 return
             done += len(page)
             add = functools.partial(_add, page, await self._target.engine.now())
             await marked.advance(add, {}, {"records": done})
-            if self._on_progress is not None:
-                self._on_progress(
-                    CopyProgress(step="copying", kind="records", done=done, total=None)
-                )
+            self._report_progress("copying", "records", done, None)
 
     async def verify(self) -> int:
         """Compare both stores' records and return how many match, or raise `Different`.
@@ -158,10 +145,8 @@ class RecordCopier:
                 now = max(new.read_at, await self._source.engine.now())
                 _check_expired(new, now + _DRIFT_S, "source")
                 new = await anext(target, None)
-        if count and self._on_progress is not None:
-            self._on_progress(
-                CopyProgress(step="verifying", kind="records", done=count, total=count)
-            )
+        if count:
+            self._report_progress("verifying", "records", count, count)
         return count
 
 

@@ -10,6 +10,7 @@ from attrs import frozen
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.spi import RecordKind
 
 Numbered = Literal["jobs", "dead_jobs", "events"]
@@ -48,6 +49,28 @@ class CopyProgress:
 
 
 OnProgress: TypeAlias = Callable[[CopyProgress], object] | None
+
+
+class Stage:
+    """A part of a copy, which works on both stores in batches and reports its progress."""
+
+    def __init__(
+        self, source: Runtime, target: Runtime, batch: int, on_progress: OnProgress
+    ) -> None:
+        self._source = source
+        self._target = target
+        self._batch = batch
+        self._on_progress = on_progress
+
+    def _report_progress(
+        self,
+        step: Literal["copying", "verifying"],
+        kind: RecordKind | Literal["records", "finished_jobs"],
+        done: int,
+        total: int | None,
+    ) -> None:
+        if self._on_progress is not None:
+            self._on_progress(CopyProgress(step=step, kind=kind, done=done, total=total))
 
 
 @frozen(kw_only=True)

@@ -6,7 +6,7 @@ import json
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core.copying._reader import NUMBERED, Rows, Tally, number_of
-from alkstore_core.copying._report import CopyProgress, Moved
+from alkstore_core.copying._report import Moved, Stage
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -62,16 +62,13 @@ class Positions:
             self.found[stream, consumer] = self._latest.get(stream, 0)
 
 
-class Verifier:
+class Verifier(Stage):
     """Checks that the target's jobs and events equal those of the source."""
 
     def __init__(
         self, source: Runtime, target: Runtime, batch: int, on_progress: OnProgress, map_to: MapTo
     ) -> None:
-        self._source = source
-        self._target = target
-        self._batch = batch
-        self._on_progress = on_progress
+        super().__init__(source, target, batch, on_progress)
         self._moved = _writer(map_to)
 
     async def walk(self, census: Census) -> Named:
@@ -93,11 +90,11 @@ class Verifier:
                     raise Different(_where(kind, was, is_))
                 tally.add(is_.fields)
                 self._pair(kind, was, is_, positions)
-                if self._on_progress is not None and tally.count % self._batch == 0:
-                    self._report_progress(kind, tally.count, census)
+                if tally.count % self._batch == 0:
+                    self._report_progress("verifying", kind, tally.count, census.counts[kind])
             if tally.count != census.counts[kind] or tally.digest() != census.digests[kind]:
                 raise Different(f"the {kind} have changed since the copy began")
-            self._report_progress(kind, tally.count, census)
+            self._report_progress("verifying", kind, tally.count, census.counts[kind])
         return positions.end()
 
     def _rows(self, side: Runtime, kind: Numbered) -> Rows:
@@ -110,11 +107,6 @@ class Verifier:
             positions.passes(name, old, new)
         if self._moved is not None:
             self._moved(Moved(kind, name, old, new))
-
-    def _report_progress(self, kind: Numbered, done: int, census: Census) -> None:
-        if self._on_progress is not None:
-            total = census.counts[kind]
-            self._on_progress(CopyProgress(step="verifying", kind=kind, done=done, total=total))
 
 
 def check_named(kind: str, expected: Named, found: Named) -> None:
