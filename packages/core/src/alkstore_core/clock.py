@@ -98,7 +98,7 @@ class ManualClock:
         loop = asyncio.get_running_loop()
         with self._lock:
             self._now = saturating_add(self._now, whole_seconds(seconds))
-            due = sorted((s for s in self._sleepers if s.due <= self._now), key=_due)
+            due = sorted((s for s in self._sleepers if s.due <= self._now), key=lambda s: s.due)
             self._sleepers.difference_update(due)
             for sleeper in due:
                 sleeper.report = loop, loop.create_future()
@@ -152,10 +152,6 @@ class _Sleeper:
             elif self.report is not None:
                 loop, settled = self.report
                 loop.call_soon_threadsafe(_finish, settled)
-
-
-def _due(sleeper: _Sleeper) -> int:
-    return sleeper.due
 
 
 def _finish(future: asyncio.Future[None]) -> None:

@@ -150,7 +150,7 @@ def structure(data: bytes, target: Any) -> Any:
 
 
 def to_json(value: Any, annotation: Any) -> Any:
-    """Convert a value to JSON types, and verify that `from_json` restores it.
+    """Convert a value to JSON types, and verify that `structure_value` restores it.
 
     Raises:
         CodecError: the value does not match the annotation, or would be decoded differently.
@@ -158,7 +158,7 @@ def to_json(value: Any, annotation: Any) -> Any:
     """
     try:
         tree = to_plain(value if annotation is Any else unstructure(value, annotation))
-        if (problem := difference(value, from_json(tree, annotation))) is None:
+        if (problem := difference(value, structure_value(tree, annotation))) is None:
             return tree
     except CodecError:
         raise
@@ -170,16 +170,6 @@ def to_json(value: Any, annotation: Any) -> Any:
         f"cannot encode the value as {name_of(annotation)}: {problem}; convert the value or "
         "annotate its exact type"
     )
-
-
-def from_json(tree: Any, annotation: Any) -> Any:
-    """Build a value of the annotated type from decoded JSON.
-
-    Raises:
-        CodecError: the JSON does not match the annotation.
-
-    """
-    return structure_value(tree, annotation)
 
 
 def check_decodable(annotation: Any) -> None:

@@ -18,8 +18,8 @@ import sqlmodel
 from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
-from alkstore_core import CodecError, decode_payload, encode_payload
-from alkstore_core.payload import check_decodable, from_json, structure, to_json
+from alkstore_core import CodecError, encode_payload
+from alkstore_core.payload import check_decodable, structure, to_json
 from alkstore_core.worker import Consumer, Worker
 
 T = TypeVar("T")
@@ -140,14 +140,14 @@ def model(annotation, default=..., **config):
 def test_typed_values_round_trip(annotation, value):
     """A value of each supported type, such as `UUID`, `Decimal` or a union, is encoded as JSON and
     decoded with its annotation. It comes back with the same value and type, both as a dataclass
-    field and on its own through `to_json` and `from_json`.
+    field and on its own through `to_json` and `structure`.
     """
     check_decodable(annotation)
     kind = holder(annotation)
     check_decodable(kind)
     assert repr(structure(encode_payload(kind(value)), kind).x) == repr(value)
     stored = encode_payload(to_json(value, annotation))
-    assert repr(from_json(decode_payload(stored), annotation)) == repr(value)
+    assert repr(structure(stored, annotation)) == repr(value)
 
 
 @pytest.mark.parametrize(

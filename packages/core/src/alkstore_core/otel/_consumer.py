@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from opentelemetry import context as contexts
 from opentelemetry import trace
+from opentelemetry.context import Context
 from opentelemetry.trace import Link, SpanKind, Status, StatusCode
 
 from alkstore_core._attempts.exceptions import Snooze
@@ -28,12 +29,12 @@ from alkstore_core.otel._attributes import (
     without_type,
 )
 from alkstore_core.otel._error_guard import Guard, error_text
-from alkstore_core.otel._propagation import creation_context, extracted
-from alkstore_core.otel._workflows import link_runs
+from alkstore_core.otel._propagation import carrier_of, creation_context, extracted
 from alkstore_core.support.shards import active_shard
+from alkstore_core.support.stored_names import TRACE_PART
+from alkstore_core.tasks._running.context import running_job
 
 if TYPE_CHECKING:
-    from opentelemetry.context import Context
     from opentelemetry.metrics import MeterProvider
     from opentelemetry.trace import Span, TracerProvider
 
@@ -212,7 +213,7 @@ class _Processing:
                 text = str(attributes[ERROR]) if error is None or cancelled else error_text(error)
                 span.set_status(Status(StatusCode.ERROR, text))
         with self._guard.step("linking the runs of a workflow"):
-            link_runs(span)
+            _link_runs(span)
         if isinstance(error, Snooze) and ERROR not in attributes:
             # A workflow raises `Snooze` to retry a failed step later. Record the step's own error,
             # which is the `__cause__` of the `Snooze`.
@@ -250,3 +251,25 @@ def _ended(error: BaseException | None) -> dict[str, str | int]:
     elif end.outcome in _FAILED:
         attributes[ERROR] = "cancelled"
     return attributes
+
+
+def _link_runs(span: Span) -> None:
+    """Link a resumed workflow's span to the span of its first run.
+
+    This is needed only if the job has no trace context that its runs could share.
+
+    The first run saves its span context in a record. That record is written with the run's outcome
+    and read with the workflow's checkpoints, so it needs no extra SQL statement.
+    """
+    context = running_job.get(None)
+    if (
+        context is None
+        or not span.get_span_context().is_valid
+        or creation_context(context.job.headers)
+    ):
+        return
+    saved = context.remember(
+        TRACE_PART, lambda: carrier_of(trace.set_span_in_context(span, Context()))
+    )
+    if first := creation_context(saved):
+        span.add_link(first)

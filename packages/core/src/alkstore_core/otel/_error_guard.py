@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 import logging
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from alkstore_core._attempts.exceptions import Fail, Retry
 from alkstore_core._policy.error_text import storable_error
-
-if TYPE_CHECKING:
-    from types import TracebackType
 
 _log: Final = logging.getLogger(__name__)
 
@@ -52,12 +49,7 @@ class _Step:
     def __enter__(self) -> None:
         pass
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> bool:
+    def __exit__(self, _: object, error: BaseException | None, __: object) -> bool:
         if not isinstance(error, Exception):
             return False
         self._guard.log_failure(self._what, error)

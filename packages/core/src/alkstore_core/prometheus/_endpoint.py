@@ -16,10 +16,9 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
 
 Message: TypeAlias = MutableMapping[str, Any]
-AsgiApp: TypeAlias = Callable[
-    [Message, Callable[[], Awaitable[Message]], Callable[[Message], Awaitable[None]]],
-    Awaitable[None],
-]
+Receive: TypeAlias = Callable[[], Awaitable[Message]]
+Send: TypeAlias = Callable[[Message], Awaitable[None]]
+AsgiApp: TypeAlias = Callable[[Message, Receive, Send], Awaitable[None]]
 """The type of an ASGI 3 application, defined here to avoid depending on a framework."""
 
 
@@ -74,11 +73,7 @@ def metrics_app(
 
     scraper = Scraper({shard: opened}, limit)
 
-    async def app(
-        scope: Message,
-        receive: Callable[[], Awaitable[Message]],
-        send: Callable[[Message], Awaitable[None]],
-    ) -> None:
+    async def app(scope: Message, receive: Receive, send: Send) -> None:
         if scope["type"] == "lifespan":
             await _serve_lifespan(receive, send)
         elif scope["type"] != "http":
@@ -102,9 +97,7 @@ def _text_of(registry: CollectorRegistry | None) -> str:
     return "" if registry is None else generate_latest(registry).decode()
 
 
-async def _serve_lifespan(
-    receive: Callable[[], Awaitable[Message]], send: Callable[[Message], Awaitable[None]]
-) -> None:
+async def _serve_lifespan(receive: Receive, send: Send) -> None:
     """Acknowledge ASGI lifespan events. This application has nothing to start or stop."""
     while True:
         kind = (await receive())["type"]
@@ -114,7 +107,7 @@ async def _serve_lifespan(
 
 
 async def _answer(
-    send: Callable[[Message], Awaitable[None]],
+    send: Send,
     scope: Message,
     status: int,
     text: str,

@@ -176,7 +176,7 @@ class SyncStore(Generic[S_co]):
         async def begin() -> H:
             return await begins.begin_tx()
 
-        return bridge.take(begin, _roll_back, lambda tx: SyncTxHandle(bridge, tx))
+        return bridge.take(begin, lambda tx: tx.rollback(), lambda tx: SyncTxHandle(bridge, tx))
 
     def transaction(self: SyncStore[Begins[H]]) -> SyncTransaction[H]:
         """Return a context manager that commits on success and rolls back on an exception."""
@@ -270,7 +270,3 @@ class SyncStore(Generic[S_co]):
     def diagnose(self) -> list[Finding]:
         """Check the database and return any problems found."""
         return self._bridge.call(self._store.diagnose)
-
-
-async def _roll_back(tx: TxHandle) -> None:
-    await tx.rollback()

@@ -5,13 +5,12 @@ from __future__ import annotations
 import functools
 from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
 
-from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.transaction import ended_error
 from alkstore_core._store.handles import BlockingTx
 from alkstore_core.errors import DatabaseError
 from alkstore_core.queues import unwrapped
 from alkstore_core.sync._iterables import collected
-from alkstore_core.transactions import TxHandle
+from alkstore_core.transactions import TxHandle, roll_back
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -130,8 +129,8 @@ class SyncTxHandle(BlockingTx, Generic[H_co]):
         traceback: TracebackType | None,
     ) -> None:
         if self._held is not None:
-            roll_back = functools.partial(_roll_back, self._held, exc)
-            self._bridge.finish(roll_back, self._held.rollback)
+            leave = functools.partial(roll_back, self._held, exc)
+            self._bridge.finish(leave, self._held.rollback)
         self._entered = None
 
     def __del__(self) -> None:
@@ -200,10 +199,3 @@ class SyncTransaction(Generic[H_co]):
 
 async def _apply(f: Callable[[H_co], Awaitable[T]], tx: H_co) -> T:  # type: ignore[misc]
     return await f(tx)
-
-
-async def _roll_back(tx: TxHandle, exc: BaseException | None) -> None:
-    if exc is None:
-        await tx.rollback()
-    else:
-        await quietly(tx.rollback())

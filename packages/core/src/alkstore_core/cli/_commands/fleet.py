@@ -63,7 +63,9 @@ def resume(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
 @outbox_option
 @json_option
 @url_option
-def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_json: bool) -> None:
+async def cancel(
+    queue: str, number: int | str, url: str | None, *, outbox: bool, as_json: bool
+) -> None:
     """Cancel a pending or running job.
 
     ID is the job's number or a task's ref.id.
@@ -77,7 +79,34 @@ def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_j
 
     An async queue handler is interrupted at its next heartbeat, and a plain one continues.
     """
-    report(*asyncio.run(_cancel(url, queue, number, outbox=outbox)), as_json=as_json)
+    async with opened(url) as store:
+        jobs = await selected(store, queue, outbox=outbox)
+        name = queue if outbox else jobs.name
+        number = await job_number(store, jobs, number)
+        source = await jobs.locate(number)
+        before = await jobs.get_job(number)
+        if not (result := await cancel_job(Records(store), source, number)):
+            await mention_absence(store, "outbox" if outbox else "queue", name)
+            raise Refused(f"{name!r} has no pending or running job {number}")
+        after = await source.get_job(number)
+    if before and needs_canvas_note("cancel", before):
+        say(CANVAS_NOTES["cancel"])
+    text, running = "cancelled", result == "requested"
+    worker = job.worker_id if running and (job := after or before) else None
+    if worker and before and (call := call_in(before.payload)):
+        text = (
+            f"was revoked, but may still run on worker {worker!r}; if it has started, stop it "
+            f"with `celery -A APP control terminate SIGTERM {shown(shlex.quote(call.id))}`"
+        )
+    elif worker:
+        text = (
+            f"was asked to stop, but may still run and finish on worker {worker!r}; "
+            "if it hangs, restart that worker"
+        )
+    elif running:
+        text = "was asked to stop, but it or its children may still run"
+    fields = {"id": number, "running": running, "worker": worker}
+    report(f"job {number} {text}", fields, as_json=as_json)
 
 
 @click.command("run-now")
@@ -134,38 +163,6 @@ async def _set_paused(
     done, unchanged = ("paused", "was already paused") if paused else ("resumed", "was not paused")
     fields = {"queue": name, "kind": kind, "paused": paused, "changed": changed}
     return f"{'task' if is_task else kind} {name!r} {done if changed else unchanged}", fields
-
-
-async def _cancel(
-    url: str | None, name: str, given: int | str, *, outbox: bool
-) -> tuple[str, dict[str, Any]]:
-    async with opened(url) as store:
-        jobs = await selected(store, name, outbox=outbox)
-        name = name if outbox else jobs.name
-        number = await job_number(store, jobs, given)
-        source = await jobs.locate(number)
-        before = await jobs.get_job(number)
-        if not (result := await cancel_job(Records(store), source, number)):
-            await mention_absence(store, "outbox" if outbox else "queue", name)
-            raise Refused(f"{name!r} has no pending or running job {number}")
-        after = await source.get_job(number)
-    if before and needs_canvas_note("cancel", before):
-        say(CANVAS_NOTES["cancel"])
-    text, running = "cancelled", result == "requested"
-    worker = job.worker_id if running and (job := after or before) else None
-    if worker and before and (call := call_in(before.payload)):
-        text = (
-            f"was revoked, but may still run on worker {worker!r}; if it has started, stop it "
-            f"with `celery -A APP control terminate SIGTERM {shown(shlex.quote(call.id))}`"
-        )
-    elif worker:
-        text = (
-            f"was asked to stop, but may still run and finish on worker {worker!r}; "
-            "if it hangs, restart that worker"
-        )
-    elif running:
-        text = "was asked to stop, but it or its children may still run"
-    return f"job {number} {text}", {"id": number, "running": running, "worker": worker}
 
 
 async def _promote(

@@ -23,7 +23,7 @@ from alkstore_core.cli._params import (
 )
 from alkstore_core.cli._prompts import ask, mention_absence
 from alkstore_core.cli._render.escaping import payload_line, shown
-from alkstore_core.cli._render.json_fields import event_fields
+from alkstore_core.cli._render.json_fields import value_fields
 from alkstore_core.cli._render.numbers import some, until
 from alkstore_core.cli._render.output import emit, report, show
 from alkstore_core.cli._render.tables import Column, Sheet
@@ -185,7 +185,7 @@ async def _print(
 ) -> None:
     if as_json:
         for event in page:
-            emit(event_fields(event))
+            emit(value_fields(event))
     elif by_line:
         for event in page:
             key = "" if event.key is None else f"{shown(event.key)}  "

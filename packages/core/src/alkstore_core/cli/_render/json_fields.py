@@ -54,14 +54,9 @@ def job_fields(
     return _with_payload(fields)
 
 
-def event_fields(event: StreamEvent) -> dict[str, Any]:
-    """Return an event's fields."""
-    return _with_payload(attrs.asdict(event))
-
-
-def schedule_fields(schedule: Schedule) -> dict[str, Any]:
-    """Return a schedule's fields."""
-    return _with_payload(attrs.asdict(schedule))
+def value_fields(value: Schedule | StreamEvent) -> dict[str, Any]:
+    """Return the fields of a schedule or an event."""
+    return _with_payload(attrs.asdict(value))
 
 
 def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
@@ -76,7 +71,7 @@ def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
         ],
         "streams": [_stream_fields(stream, rates) for stream in seen.streams],
         "locks": [attrs.asdict(lock) for lock in seen.locks],
-        "schedules": [schedule_fields(schedule) for schedule in seen.schedules],
+        "schedules": [value_fields(schedule) for schedule in seen.schedules],
     }
     return fields
 
