@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from alkstore_core.errors import AlkstoreError
 
@@ -141,12 +141,8 @@ class LocalStoreError(AlkstoreError):
 
 def _check(name: str, value: object, *types: type) -> None:
     if not isinstance(value, types):
-        _refuse(name, value)
-
-
-def _refuse(name: str, value: object) -> NoReturn:
-    message = f"the error envelope's {name} is of type {type(value).__name__}"
-    raise ValueError(message)
+        message = f"the error envelope's {name} is of type {type(value).__name__}"
+        raise ValueError(message)  # noqa: TRY004 - the envelope is malformed data
 
 
 def _unpickle(fields: dict[str, Any]) -> LocalStoreError:

@@ -66,7 +66,11 @@ def migrate_legacy(state_dir: str | os.PathLike[str], resource: str) -> Migratio
             with exclusively(database):
                 return _move(state, source, destination)
         except OSError as error:
-            raise _failed(f"{source} was not moved: {error}", source) from error
+            raise LocalStoreError(
+                LOCAL_FILESYSTEM_ERROR,
+                f"{source} was not moved: {error}",
+                context={"path": str(source)},
+            ) from error
 
 
 def _check(state: StateDirectory, source: Path, destination: Path) -> None:
@@ -149,7 +153,3 @@ def _digests(directory: Path) -> dict[str, str]:
 
 def _refused(message: str, path: Path, hint: str | None = None) -> LocalStoreError:
     return LocalStoreError(BINDING_SETUP_FAILED, message, context={"path": str(path)}, hint=hint)
-
-
-def _failed(message: str, path: Path) -> LocalStoreError:
-    return LocalStoreError(LOCAL_FILESYSTEM_ERROR, message, context={"path": str(path)})

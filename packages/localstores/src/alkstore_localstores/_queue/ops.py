@@ -55,10 +55,6 @@ def _as_written(column: ColumnElement[Any]) -> ColumnElement[bytes]:
     return sql_cast(column, _Bytes)
 
 
-def _milliseconds(seconds: int) -> ColumnElement[int]:
-    return literal_column(str(seconds * 1000), BigInteger)
-
-
 _id = bindparam("id", type_=BigInteger)
 _receipt = bindparam("receipt", type_=Text)
 _limit = bindparam("limit", type_=BigInteger)
@@ -66,6 +62,7 @@ _due = messages.c.visible_at <= NOW
 _delivery = (messages.c.id == _id, messages.c.receipt_handle == _receipt)
 _one = literal_column("1", BigInteger)
 _zero = literal_column("0", BigInteger)
+_lease_ms = literal_column(str(LEASE_SECONDS * 1000), BigInteger)
 
 SEND = insert(messages).values(
     payload_type=bindparam("type", type_=Text),
@@ -111,7 +108,7 @@ CLAIM = (
     update(messages)
     .where(messages.c.id == _id)
     .values(
-        visible_at=NOW + _milliseconds(LEASE_SECONDS),
+        visible_at=NOW + _lease_ms,
         attempt=messages.c.attempt + _one,
         receipt_handle=_receipt,
     )

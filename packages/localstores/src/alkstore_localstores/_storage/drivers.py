@@ -26,7 +26,6 @@ BUSY_SECONDS = 5.0
 class Dbapi(Protocol):
     """A database driver: `sqlite3` or Turso."""
 
-    name: DriverName
     is_turso: bool
 
     def connect(self, path: str, release: Callable[[], None], *, multiprocess: bool) -> Connection:
@@ -69,7 +68,6 @@ _LOST = frozenset(
 class SqliteDbapi:
     """The `sqlite3` module."""
 
-    name: DriverName = "sqlite3"
     is_turso = False
 
     def connect(

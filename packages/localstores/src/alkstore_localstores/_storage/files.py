@@ -21,7 +21,6 @@ from alkstore_localstores.errors import BINDING_SETUP_FAILED, INVALID_INPUT, Loc
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
-    from types import TracebackType
 
     from alkstore_core.sql.op import Op
     from alkstore_core.sql.ops.batching import Merge
@@ -119,12 +118,7 @@ class StoreFile:
         await self.open()
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         await self.close()
 
     async def run(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:

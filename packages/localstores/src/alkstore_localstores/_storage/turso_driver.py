@@ -18,7 +18,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from alkstore_core.sql.drivers.dbapi import Connection, Cursor
-    from alkstore_localstores._storage.drivers import DriverName
 
 _BEGINS = frozenset({"BEGIN", "BEGIN IMMEDIATE"})
 
@@ -202,7 +201,6 @@ def _count(statement: Any) -> _Finished:
 class TursoDbapi:
     """The Turso driver."""
 
-    name: DriverName = "turso"
     is_turso = True
 
     def connect(self, path: str, release: Callable[[], None], *, multiprocess: bool) -> Connection:

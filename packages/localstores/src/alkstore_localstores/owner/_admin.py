@@ -29,7 +29,6 @@ from alkstore_localstores.owner._state import StateDirectory
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-    from types import TracebackType
 
     from alkstore_localstores.owner.owner import QueueOwner
 
@@ -91,12 +90,7 @@ class AdminServer:
             ) from error
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         self._server.close()
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self._path)  # noqa: PTH108 - no Path in a coroutine
