@@ -13,6 +13,7 @@ import time
 from typing import TYPE_CHECKING, Any, Final
 
 import asyncpg
+from attrs import define
 
 from alkstore_core.sql.tables import events, jobs
 
@@ -58,19 +59,13 @@ WHERE stream = 'bench' AND "offset" > $1 ORDER BY "offset" LIMIT $2
 """  # noqa: S608 - as above
 
 
+@define(eq=False, repr=False)
 class RawRows:
-    """Runs the baseline's statements on one connection, in autocommit mode."""
+    """Runs the baseline's statements on one connection, in autocommit mode. Create it with `on`."""
 
-    def __init__(
-        self,
-        connection: asyncpg.Connection,
-        payload: bytes,
-        prepared: Mapping[str, asyncpg.prepared_stmt.PreparedStatement],
-    ) -> None:
-        """Store the prepared statements. Create instances with `RawRows.on`."""
-        self._connection = connection
-        self._payload = payload
-        self._prepared = prepared
+    _connection: asyncpg.Connection
+    _payload: bytes
+    _prepared: Mapping[str, asyncpg.prepared_stmt.PreparedStatement]
 
     @classmethod
     async def on(cls, connection: asyncpg.Connection, schema: str, payload: bytes) -> RawRows:

@@ -17,6 +17,8 @@ import threading
 import time
 from typing import TYPE_CHECKING
 
+from attrs import Factory, define
+
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.group_commit import resolve
 from alkstore_sqlite._connections import classify, open_plain, retry_while_busy
@@ -44,35 +46,26 @@ measured on both the system clock and the monotonic clock.
 logger = logging.getLogger(__name__)
 
 
+@define(eq=False, repr=False, slots=False)
 class Watcher:
-    """A thread that polls for commits while any topic has subscribers, and otherwise sleeps."""
+    """A thread that polls for commits while any topic has subscribers, and otherwise sleeps.
 
-    def __init__(
-        self,
-        path: str,
-        poll_interval: float,
-        busy_timeout: float,
-        probe: TableProbe,
-        on_news: Callable[[Sequence[TopicSequence]], None],
-        on_death: Callable[[], None],
-    ) -> None:
-        """Configure the watcher. Its thread starts with the first `watch`.
+    The thread starts with the first `watch`. `on_news` is called with the topics that changed, and
+    `on_death` if the thread fails. Both run on the event loop that called `watch`.
+    """
 
-        `on_news` is called with the topics that changed, and `on_death` if the thread fails. Both
-        run on the event loop that called `watch`.
-        """
-        self._path = path
-        self._poll_interval = poll_interval
-        self._busy_timeout = busy_timeout
-        self._probe = probe
-        self._on_news = on_news
-        self._on_death = on_death
-        self._topics: dict[Topic, None] = {}
-        self._topics_lock = threading.Lock()
-        self._wanted = threading.Event()
-        self._thread: threading.Thread | None = None
-        self._ending = False
-        self._asked: collections.deque[asyncio.Future[None]] = collections.deque()
+    _path: str
+    _poll_interval: float
+    _busy_timeout: float
+    _probe: TableProbe
+    _on_news: Callable[[Sequence[TopicSequence]], None]
+    _on_death: Callable[[], None]
+    _topics: dict[Topic, None] = Factory(dict)
+    _topics_lock: threading.Lock = Factory(threading.Lock)
+    _wanted: threading.Event = Factory(threading.Event)
+    _thread: threading.Thread | None = None
+    _ending: bool = False
+    _asked: collections.deque[asyncio.Future[None]] = Factory(collections.deque)
 
     async def watch(self, identity: FileIdentity, topic: Topic) -> None:
         """Watch a topic. Every commit made after this call returns is reported.

@@ -16,6 +16,7 @@ import time
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 
 import asyncpg
+from attrs import Factory, define
 
 from alkstore_core.sql.op import Mode, Op
 
@@ -92,54 +93,42 @@ def by_size(items: Sequence[T], size: Callable[[T], int]) -> Iterator[Sequence[T
     yield items[start:]
 
 
+@define(eq=False, repr=False)
 class _Call:
-    __slots__ = ("args", "future")
-
-    def __init__(self, future: asyncio.Future[Any], args: tuple[Any, ...]) -> None:
-        self.future = future
-        self.args = args
+    future: asyncio.Future[Any]
+    args: tuple[Any, ...]
 
 
+@define(eq=False, repr=False)
 class _Group:
     """The waiting calls that share a key. `lanes` counts the asyncio tasks that send them."""
 
-    __slots__ = ("batching", "key", "lanes", "op", "starting", "waiting")
-
-    def __init__(self, key: Hashable, op: Callable[..., Op[Any]], batching: Batching) -> None:
-        self.key = key
-        self.op = op
-        self.batching = batching
-        self.waiting: list[_Call] = []
-        self.lanes = 0
-        self.starting = False
+    key: Hashable
+    op: Callable[..., Op[Any]]
+    batching: Batching
+    waiting: list[_Call] = Factory(list)
+    lanes: int = 0
+    starting: bool = False
 
 
+@define(eq=False, repr=False)
 class Coalescer:
-    """Collects concurrent calls that have the same key, and runs them as one statement."""
+    """Collects concurrent calls that have the same key, and runs them as one statement.
 
-    def __init__(
-        self,
-        merges: Mapping[Callable[..., Op[Any]], Batching],
-        take: Callable[[], Coroutine[Any, Any, Lease]],
-        perform: Callable[..., Coroutine[Any, Any, Any]],
-        start: Callable[[Coroutine[Any, Any, None]], object],
-        translate: Callable[[BaseException], BaseException],
-    ) -> None:
-        """Set the callbacks.
+    `take` returns a connection and `perform` runs an operation on it. `start` creates a task that
+    the store awaits on close. `translate` converts an error to the one that callers get.
+    """
 
-        `take` returns a connection and `perform` runs an operation on it. `start` creates a task
-        that the store awaits on close. `translate` converts an error to the one that callers get.
-        """
-        self._merges = merges
-        self._take = take
-        self._perform = perform
-        self._start = start
-        self._translate = translate
-        self._groups: dict[Hashable, _Group] = {}
-        self._under_way = 0
-        self._pace = float("inf")
-        """The duration of the latest batch in seconds, divided by the number of calls in flight."""
-        self._is_quick = False
+    _merges: Mapping[Callable[..., Op[Any]], Batching]
+    _take: Callable[[], Coroutine[Any, Any, Lease]]
+    _perform: Callable[..., Coroutine[Any, Any, Any]]
+    _start: Callable[[Coroutine[Any, Any, None]], object]
+    _translate: Callable[[BaseException], BaseException]
+    _groups: dict[Hashable, _Group] = Factory(dict)
+    _under_way: int = 0
+    _pace: float = float("inf")
+    """The duration of the latest batch in seconds, divided by the number of calls in flight."""
+    _is_quick: bool = False
 
     def takes(self, op: Callable[..., Op[Any]]) -> bool:
         """Return whether calls of this operation can be batched."""
