@@ -26,6 +26,7 @@ from sqlalchemy import (
     union_all,
 )
 
+from alkstore_core.sql.dialect import constant
 from alkstore_core.sql.expressions import ONE
 from alkstore_core.sql.tables import metadata
 from alkstore_postgres.migrations import qualified
@@ -39,10 +40,6 @@ if TYPE_CHECKING:
 
 def _catalog(name: str, columns: str) -> TableClause:
     return table(name, *map(column, columns.split()), schema="pg_catalog")
-
-
-def _text(value: str) -> ColumnElement[str]:
-    return literal_column(f"'{value}'", Text)
 
 
 _class = _catalog("pg_class", "oid relname relowner reltoastrelid reloptions").c
@@ -61,15 +58,17 @@ def _with_toast(count: Any) -> ColumnElement[int]:
 
 _has_maintain = literal_column("current_setting('server_version_num')::int >= 170000", Boolean)
 _permitted = or_(
-    func.pg_has_role(_class.relowner, _text("USAGE")),
-    func.pg_has_role(select(_database.datdba).where(_here).scalar_subquery(), _text("USAGE")),
-    case((_has_maintain, func.has_table_privilege(_class.oid, _text("MAINTAIN"))), else_=false()),
+    func.pg_has_role(_class.relowner, constant("USAGE")),
+    func.pg_has_role(select(_database.datdba).where(_here).scalar_subquery(), constant("USAGE")),
+    case(
+        (_has_maintain, func.has_table_privilege(_class.oid, constant("MAINTAIN"))), else_=false()
+    ),
 )
 _options = func.pg_options_to_table(_class.reloptions).table_valued("option_name", "option_value")
 _opted_out = exists().where(
     case(
         (
-            _options.c.option_name == _text("autovacuum_enabled"),
+            _options.c.option_name == constant("autovacuum_enabled"),
             ~cast(_options.c.option_value, Boolean),
         )
     )

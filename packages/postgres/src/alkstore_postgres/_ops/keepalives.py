@@ -9,8 +9,9 @@ from __future__ import annotations
 import functools
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from sqlalchemy import Insert, Text, and_, case, func, literal_column, select, true
+from sqlalchemy import Insert, and_, case, func, select, true
 
+from alkstore_core.sql.dialect import constant
 from alkstore_core.sql.expressions import ZERO
 from alkstore_core.sql.op import Result
 
@@ -28,35 +29,31 @@ KEEPALIVES: Final = {"keepalives_idle": "15", "keepalives_interval": "5", "keepa
 """The keepalive settings for both client and server. The server's names start with `tcp_`."""
 
 
-def _text(value: str) -> ColumnElement[str]:
-    return literal_column(f"'{value}'", Text)
-
-
 def _set_local(name: str, value: ColumnElement[str]) -> ColumnElement[str]:
-    return func.set_config(_text(f"tcp_{name}"), value, true())
+    return func.set_config(constant(f"tcp_{name}"), value, true())
 
 
 # OFFSET 0 makes the server compute each subquery once, before the query around it.
 _before = (
-    select(*(func.current_setting(_text(f"tcp_{name}")).label(name) for name in KEEPALIVES))
+    select(*(func.current_setting(constant(f"tcp_{name}")).label(name) for name in KEEPALIVES))
     .offset(ZERO)
     .subquery("before")
 )
 # Change the settings only if they are the operating system's defaults, which `set_config` returns
 # when it is given 0. `pg_settings` has each value's source, but reading it is slower than the
 # write.
-_are_defaults = and_(*(each == _set_local(each.name, _text("0")) for each in _before.c))
+_are_defaults = and_(*(each == _set_local(each.name, constant("0")) for each in _before.c))
 _found = (
     select(_before, _are_defaults.label("are_defaults"))
     # The count is 0 on a Unix socket, and on a platform that cannot set it.
-    .where(_before.c.keepalives_count != _text("0"))
+    .where(_before.c.keepalives_count != constant("0"))
     .offset(ZERO)
     .subquery("found")
 )
 SET = select(
     func.concat(
         *(
-            _set_local(name, case((_found.c.are_defaults, _text(value)), else_=_found.c[name]))
+            _set_local(name, case((_found.c.are_defaults, constant(value)), else_=_found.c[name]))
             for name, value in KEEPALIVES.items()
         )
     )
