@@ -159,7 +159,7 @@ async def _full_is_undone(real, self, kind, error, traceback):
     tx = self._held[0]
     if error is None and not tx.over and await saved(tx) and await posted(tx):
         await tx.end(ended_error("rolled back"))
-        tx._ended_by_caller = True
+        tx.ended_by_caller = True
     await real(self, kind, error, traceback)
 
 

@@ -8,16 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_core.errors import CodecError, DatabaseError
 from alkstore_core.headers import decode_headers
-from alkstore_core.values import (
-    ConsumerPosition,
-    Job,
-    JobState,
-    LockInfo,
-    Schedule,
-    StreamEvent,
-    new_event,
-    new_job,
-)
+from alkstore_core.values import Job, JobState, Schedule, StreamEvent, new_event, new_job
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -203,15 +194,3 @@ def schedule_from_row(row: Row) -> Schedule:
         headers=None if headers is None else _headers(headers, "schedule", name),
         next_fire_at=next_fire_at,
     )
-
-
-def lock_from_row(row: Row) -> LockInfo:
-    """Build a `LockInfo` from the columns of `locks`, in table order."""
-    name, owner, token, expires_at = row
-    return LockInfo(name=name, owner=owner, token=token, expires_at=expires_at)
-
-
-def consumer_from_row(row: Row) -> ConsumerPosition:
-    """Build a `ConsumerPosition` from the columns of `consumers`, in table order."""
-    stream, consumer, offset = row
-    return ConsumerPosition(stream=stream, consumer=consumer, offset=offset)

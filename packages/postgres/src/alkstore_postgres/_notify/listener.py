@@ -186,7 +186,7 @@ class Listener:
             connection = await self._connect()
         try:
             is_direct = await self._ask(configure_long_lived(connection, self._name))
-            connection.add_termination_listener(self._on_end)
+            connection.add_termination_listener(lambda _: self._bell.set())
             probe = Probe(connection, self._borrow, self._reply_timeout)
             await probe.start(is_direct=is_direct, is_new=not self._has_worked)
             self._has_worked = True
@@ -321,9 +321,6 @@ class Listener:
         payload: object,
     ) -> None:
         self._heard(channel, str(payload))
-
-    def _on_end(self, connection: object) -> None:  # noqa: ARG002
-        self._bell.set()
 
 
 def _caused(error: Exception, cause: Exception) -> Exception:

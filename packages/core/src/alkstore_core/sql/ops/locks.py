@@ -8,12 +8,11 @@ from sqlalchemy import BigInteger, Text, and_, bindparam, delete, literal_column
 
 from alkstore_core.sql.dialect import NOW, later, upsert
 from alkstore_core.sql.expressions import ONE
-from alkstore_core.sql.rows import lock_from_row
 from alkstore_core.sql.tables import locks, sequences
+from alkstore_core.values import LockInfo
 
 if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
-    from alkstore_core.values import LockInfo
 
 _name = bindparam("name", type_=Text)
 _token = bindparam("token", type_=BigInteger)
@@ -87,4 +86,7 @@ def holds(name: str, token: int) -> Op[bool]:
 
 def list_locks() -> Op[list[LockInfo]]:
     """Return all unexpired leases, ordered by name."""
-    return [lock_from_row(row) for row in (yield LIST_LOCKS, {}).rows]
+    return [
+        LockInfo(name=name, owner=owner, token=token, expires_at=expires_at)
+        for name, owner, token, expires_at in (yield LIST_LOCKS, {}).rows
+    ]

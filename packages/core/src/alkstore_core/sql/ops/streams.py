@@ -8,9 +8,9 @@ from sqlalchemy import BigInteger, Text, and_, bindparam, delete, func, insert, 
 
 from alkstore_core.sql.dialect import NOW, Elements, upsert
 from alkstore_core.sql.expressions import ZERO, as_json, up_to
-from alkstore_core.sql.rows import ascending, consumer_from_row, event_from_row
+from alkstore_core.sql.rows import ascending, event_from_row
 from alkstore_core.sql.tables import consumers, events
-from alkstore_core.values import StreamBounds
+from alkstore_core.values import ConsumerPosition, StreamBounds
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.spi import Entry
     from alkstore_core.sql.op import Op
-    from alkstore_core.values import ConsumerPosition, StreamEvent
+    from alkstore_core.values import StreamEvent
 
 _stream = bindparam("stream", type_=Text)
 _of_stream = events.c.stream == _stream
@@ -175,7 +175,7 @@ def trim(stream: str, horizon: int, limit: int) -> Op[int]:
 def list_consumers(stream: str) -> Op[list[ConsumerPosition]]:
     """Return every consumer that has saved an offset, ordered by name."""
     rows = (yield LIST_CONSUMERS, {"stream": stream}).rows
-    return [consumer_from_row(row) for row in rows]
+    return [ConsumerPosition(stream=stream, consumer=name, offset=at) for stream, name, at in rows]
 
 
 def bounds(stream: str) -> Op[StreamBounds]:
