@@ -11,7 +11,6 @@ from alkstore_core.support.logs import job_event
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._store.records import Records
     from alkstore_core.worker._tasks.workflows.engine.forks.branches import Fork, ForkBranch
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
@@ -67,12 +66,8 @@ async def check_success(fork: Fork, key: str) -> None:
         return
     saved = (point.workflow.saved.get(each) for each in (point.key("value"), point.key("turn")))
     obsolete = [(each.key, each.version) for each in saved if each is not None]
-
-    async def discard(records: Records) -> None:
-        await (await records.writer()).discard_records(obsolete)
-
     # No checkpoint followed the error, so delete the fork's outcome and start over.
-    await point.on_store(discard)
+    await point.discard(obsolete)
     point.stop(Snooze(0))
 
 

@@ -12,7 +12,6 @@ from alkstore_core.worker._tasks.workflows.engine.forks.branches import FORKS
 from alkstore_core.worker._tasks.workflows.engine.forks.replay import Replay
 
 if TYPE_CHECKING:
-    from alkstore_core._store.records import Records
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
     from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
@@ -117,10 +116,6 @@ async def undo_forks(point: Checkpoint) -> None:
     for key, _ in obsolete:
         workflow.deferred.pop(key, None)
         workflow.times.pop(key, None)
-
-    async def discard(records: Records) -> None:
-        await (await records.writer()).discard_records(obsolete)
-
     if obsolete:
         point.check_claim()
-        await point.on_store(discard)
+        await point.discard(obsolete)
