@@ -14,7 +14,7 @@ from task_rig import OnEveryEngine, counts, running
 
 from alkstore_core import App, Retry, Snooze, current_job, open_store
 from alkstore_core._state.exclusion import promote_waiters
-from alkstore_core._state.flows import audit
+from alkstore_core._state.flows import rechecks
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core._store.records import Records, record
 from alkstore_core.cli._root import root
@@ -175,7 +175,7 @@ class TestWaits(OnEveryEngine):
         await watcher.audit.subjects()
         await clock.advance(60)
         await watcher._sweep()
-        assert (len(await watcher.audit.subjects()), len(done)) == (audit.WHEN_IDLE, 20)
+        assert (len(await watcher.audit.subjects()), len(done)) == (rechecks.WHEN_IDLE, 20)
         assert not watcher._pending
         await clock.advance(3600)
         await watcher._sweep()
@@ -190,7 +190,7 @@ class TestWaits(OnEveryEngine):
         store has ten groups, and its last 0.3 worker stops. A worker of the current release then
         checks each of the ten groups exactly once, to see whether it is stalled.
         """
-        monkeypatch.setattr(audit, "PAGE", 4)
+        monkeypatch.setattr(rechecks, "PAGE", 4)
         work, records = declare(app, []), Records(store)
         watcher = Watcher(records)
         await watcher.audit.subjects()
