@@ -27,7 +27,7 @@ from alkstore_core.support.frames import module_of, waiting_frames
 from alkstore_core.support.shards import check_caller_keeps_context
 from alkstore_core.tasks._definition.hashes import _is_hashed_by_attrs
 from alkstore_core.tasks._running.context import running_job
-from alkstore_core.worker._tasks.workflows.engine.unawaited import dropped_coroutines
+from alkstore_core.worker._tasks.workflows.engine.step_calls import dropped_coroutines
 from alkstore_core.worker._tasks.workflows.loop_hooks import tracking
 
 T = TypeVar("T")

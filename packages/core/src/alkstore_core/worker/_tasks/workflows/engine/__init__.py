@@ -7,6 +7,6 @@ These terms are used throughout:
   have saved. An attempt has several runs if the job is suspended in between.
 * An *overlapping delivery* is another run of the same job at the same time, as can happen after a
   claim has expired.
-* A *turn* is an outcome's position in the saved order of concurrent branches (`forks/turns.py`).
+* A *turn* is an outcome's position in the saved order of concurrent branches (`forks/replay.py`).
 * A *deploy check* is a run that starts early because the code has changed (`../deploy_checks.py`).
 """

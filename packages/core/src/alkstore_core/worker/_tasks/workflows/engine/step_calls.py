@@ -5,16 +5,21 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import inspect
+import threading
+import warnings
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.worker._tasks.strays import call_until, may_be_undone
+from alkstore_core.worker._tasks.workflows.engine.current import is_collecting
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Awaitable, Callable
+    from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
 
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+
+_UNAWAITED: Final = "was never awaited"
 
 
 async def call_step(point: Checkpoint, call: Callable[[], Any], seconds: float | None) -> Any:
@@ -89,3 +94,27 @@ async def _run(workflow: RunState, call: Callable[[], Any], reservation: object)
         else:
             host.thread_limit.abandon(returned)
         raise
+
+
+@contextlib.contextmanager
+def dropped_coroutines() -> Generator[list[str]]:
+    """Collect Python's warnings about the coroutines that a synchronous block has dropped.
+
+    The block must not await, because the filters of warnings belong to the whole process.
+    """
+    dropped: list[str] = []
+    thread, show = threading.get_ident(), warnings.showwarning
+
+    def note(message: Warning | str, *details: Any, **options: Any) -> None:
+        if threading.get_ident() == thread and _UNAWAITED in str(message) and not is_collecting():
+            dropped.append(str(message).splitlines()[0])
+        else:
+            show(message, *details, **options)
+
+    with warnings.catch_warnings():
+        warnings.filterwarnings("always", f"coroutine .* {_UNAWAITED}", RuntimeWarning)
+        warnings.showwarning = note
+        try:
+            yield dropped
+        finally:
+            thread = 0  # Disable `note`, because another thread's `catch_warnings` may restore it.

@@ -156,7 +156,7 @@ class Timeout:
 
     handle: asyncio.TimerHandle
     name = ""
-    """Identifies the timer in every run, if it must outlast a suspension; see `sleeps.py`."""
+    """Identifies the timer in every run, if it must outlast a suspension; see `timeouts.py`."""
     seconds = 0.0
 
     def __init__(self, branch: Branch, callback: Callable[[], object]) -> None:

@@ -28,8 +28,7 @@ from alkstore_core.worker._tasks.workflows.lenient.noting import settle
 from alkstore_core.worker._tasks.workflows.lenient.pacing import Pacing
 from alkstore_core.worker._tasks.workflows.lenient.saved_order import SavedOrder, start_of
 from alkstore_core.worker._tasks.workflows.lenient.shield import shield
-from alkstore_core.worker._tasks.workflows.lenient.sleeps import Sleeps
-from alkstore_core.worker._tasks.workflows.lenient.timeouts import Timeouts
+from alkstore_core.worker._tasks.workflows.lenient.timeouts import Sleeps, Timeouts
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine

@@ -5,9 +5,9 @@
 | Await only checkpoints | `guard.py` |
 | A branch is async, and reaches a checkpoint or calls `job.skip` | `workflow.py` |
 | A replay reaches the saved checkpoints, unless `job.changed` names them | `past.py` |
-| It gives them the same work | `arguments.py`, `outlines.py`, `items.py` |
+| It gives them the same work | `arguments.py`, `outlines.py` |
 | It does not keep raising before it has reached them | `replays.py` |
-| A signal has the type that its wait expects | `signals.py` |
+| A signal has the type that its wait expects | `replays.py` |
 
 `replays.py` and `workflow.py` connect these to the engine. A database write outside a step only
 logs a warning; see `writes.py`.

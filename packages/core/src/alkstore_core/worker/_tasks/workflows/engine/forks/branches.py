@@ -14,8 +14,7 @@ from alkstore_core._attempts.exceptions import Parked, Suspended
 from alkstore_core.worker._tasks.workflows.engine.advice import MOVED_STEPS
 from alkstore_core.worker._tasks.workflows.engine.current import tick
 from alkstore_core.worker._tasks.workflows.engine.forks.batching import MAX_LENGTH, Batcher
-from alkstore_core.worker._tasks.workflows.engine.forks.replay import Moment, Replay
-from alkstore_core.worker._tasks.workflows.engine.forks.turns import Turns
+from alkstore_core.worker._tasks.workflows.engine.forks.replay import Moment, Replay, Turns
 from alkstore_core.worker._tasks.workflows.engine.live_waits import LiveWaits
 
 if TYPE_CHECKING:
