@@ -1,6 +1,7 @@
 """A handler that saves its own offset and then fails.
 
-After `save_offset` it is retried, until other code frees it. A committed `save_offset_tx` is final.
+After `save_offset` it is retried, until other code frees it. A committed `save_offset_tx` is final,
+unless the handler has read or saved its offset before.
 """
 
 import asyncio
@@ -221,18 +222,76 @@ async def test_a_committed_save_is_final(desk, caplog, error, options):
     assert errors_after_commit(caplog) == [error]
 
 
+def checking(desk, how="offset"):
+    """Return a handler that writes only if the saved offset is before its event."""
+
+    async def handle(number: int, event: StreamEvent):
+        async with desk.store.transaction() as tx:
+            if how == "offset":
+                is_new = await tx.get_offset_tx(*NAMES) < event.offset
+            else:
+                is_new = event in await tx.read_from_consumer_tx(*NAMES, 1)
+            if is_new:
+                await tx.enqueue_tx("ledger", number)
+                await tx.save_offset_tx(*NAMES, event.offset)
+        await desk.handle(number)
+
+    return handle
+
+
+@pytest.mark.parametrize("how", ["offset", "events"])
+async def test_a_handler_that_checks_its_offset_is_retried(desk, first, clock, how):
+    """As in 0.9, the work after the commit is repeated, and the write is not."""
+    async with desk.running(checking(desk, how)):
+        await desk.reaches(state="failing", offset=first)
+        desk.errors.clear()
+        await wait_out(clock, LONG_S)
+        await desk.has_handled(1, 2)
+    assert (desk.tried, len(await desk.jobs("ledger"))) == ([1, 1, 2], 2)
+
+
+async def test_a_handler_that_checks_its_offset_gets_its_dead_letter(desk):
+    """As in 0.9, a failure after the commit poisons the event."""
+    desk.errors[1] = Fail("no")
+    await desk.publish(1, 2)
+    async with desk.running(checking(desk), dead_letter="dead"):
+        await desk.has_handled(2)
+    assert (len(await desk.jobs("dead")), len(await desk.jobs("ledger"))) == (1, 2)
+
+
 @in_memory
-@pytest.mark.usefixtures("first")
-async def test_it_is_final_after_a_plain_save_too(desk):
-    """The transaction may have applied the event, so a retry would repeat that."""
+@pytest.mark.parametrize("read", ["after the save", "another consumer"])
+async def test_other_reads_are_no_check(desk, read):
+    """Neither can keep a retry from repeating the write, also at the next event."""
+
+    async def handle(number: int, event: StreamEvent):
+        async with desk.store.transaction() as tx:
+            if read == "another consumer":
+                await tx.get_offset_tx("orders", "audit")
+            await tx.save_offset_tx(*NAMES, event.offset)
+            await tx.get_offset_tx(*NAMES)
+        await desk.handle(number)
+
+    desk.errors[1] = desk.errors[2] = Retry(delay=LONG_S)
+    await desk.publish(1, 2, 3)
+    async with desk.running(handle):
+        await desk.has_handled(3)
+    assert desk.tried == [1, 2, 3]
+
+
+@in_memory
+async def test_a_plain_save_does_not_make_a_rollback_final(desk, first, clock):
+    """The stored offset is that of the plain save, so it does not show a commit."""
 
     async def handle(number: int, event: StreamEvent):
         await desk.stream.save_offset("ledger", event.offset)
-        await saving(desk, "commit")(number, event)
+        await saving(desk, "rollback")(number, event)
 
     async with desk.running(handle):
-        await desk.has_handled(2)
-    assert desk.tried == [1, 2]
+        await desk.reaches(state="failing", offset=first)
+        desk.errors.clear()
+        await wait_out(clock, LONG_S)
+        await desk.has_handled(1, 2)
 
 
 @pytest.fixture
