@@ -129,6 +129,10 @@ def _has_cause(history, worker, claims, record):
         # So does one in a fork, which is unwound because the job is rejected for it.
         is_mixed = any(claim.run and _mixes_branches(history, claim.run) for claim in claims)
         return is_own and (isinstance(record.exc_info[1], Exception) or is_mixed)
+    if record.event == "job.cancelled_instead_of_dead":
+        # The worker that finds the death need not be the one that had the job.
+        claims = (each for each in history.all_claims if each.row.id == record.job_id)
+        return any(not each.run or history.may_be_cancelled(each.run.job) for each in claims)
     if explains := _OF_CLAIMS.get(record.event):
         return any(
             explains(history, c) or (c.run and is_rejected_check(history, c.run.job, record))

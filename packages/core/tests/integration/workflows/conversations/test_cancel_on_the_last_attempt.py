@@ -100,6 +100,7 @@ async def test_the_job_of_a_lost_worker_is_cancelled(trips, store, clock, caplog
         "cancelled"
     ]
     assert "is dead" not in caplog.text
+    assert caplog.text.count(f"({ref.id}) ends as cancelled instead of dead") == 1
     await clock.advance(DAY - 100)
     await trips.settle()
     assert (await ref.status()).state == "cancelled"
