@@ -19,37 +19,37 @@ class HubSubscription(Subscription):
     """A subscription that keeps one pending signal, and one future per waiting task."""
 
     def __init__(
-        self, sequence: int, on_close: Callable[[], None], on_loss: Callable[[], None]
+        self, mark: int, on_close: Callable[[], None], on_loss: Callable[[], None]
     ) -> None:
-        self._sequence = sequence
+        self._mark = mark
         self._on_close = on_close
         self._pending: Fired | None = None
         self._waiters: set[asyncio.Future[None]] = set()
         self._finalizer = weakref.finalize(self, on_loss)
         self._finalizer.atexit = False
 
-    def fire(self, fired: Fired, sequence: int | None) -> None:
+    def fire(self, fired: Fired, mark: int | None) -> None:
         """Record a signal and wake the waiters.
 
-        `sequence` is the signal's number, if any. A signal is ignored unless its number is
+        `mark` is the signal's sequence number, if any. A signal is ignored unless its number is
         higher than the last one.
         """
-        if sequence is not None:
-            if sequence <= self._sequence:
+        if mark is not None:
+            if mark <= self._mark:
                 return
-            self._sequence = sequence
+            self._mark = mark
         # A pending RECONNECTED or CLOSED must not be overwritten by a later ordinary signal.
         if self._pending is None or self._pending is Fired.SIGNALLED:
             self._pending = fired
         self._release()
 
-    def forget_until(self, sequence: int) -> None:
-        """Ignore signals with a sequence number up to `sequence`, including a pending signal.
+    def forget_until(self, mark: int) -> None:
+        """Ignore signals with a sequence number up to `mark`, including a pending signal.
 
         They were sent before this subscription began.
         """
-        if self._sequence <= sequence:
-            self._sequence = sequence
+        if self._mark <= mark:
+            self._mark = mark
             if self._pending is Fired.SIGNALLED:
                 self._pending = None
 

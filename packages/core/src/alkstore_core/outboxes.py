@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import logging
 from typing import TYPE_CHECKING, Any, Protocol, final
@@ -97,7 +98,8 @@ class Outbox:
                 await delivered
                 delivered = None
         except Exception as error:  # noqa: BLE001 - any failure is retried.
-            log_failed_delivery(self._name, handle.job, error, settled=handle.settled)
+            with contextlib.suppress(Exception):  # A logging error must not prevent the retry.
+                log_failed_delivery(self._name, handle.job, error, settled=handle.settled)
             if not handle.settled:
                 await handle.retry(error)
             return True

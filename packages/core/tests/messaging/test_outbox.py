@@ -227,6 +227,21 @@ async def test_each_failed_delivery_is_logged(outbox, clock, caplog):
     assert ("ERROR", "alkstore.job.dead", "mail", error) == logged[-1]
 
 
+async def test_a_logging_error_does_not_prevent_the_retry(outbox, monkeypatch):
+    """A record factory or a log handler of the application raises."""
+
+    def fail(*_, **__):
+        raise OSError("no route")
+
+    number = await outbox.enqueue(1)
+    with monkeypatch.context() as patch:
+        patch.setattr("logging.Logger.makeRecord", fail)
+        assert await outbox.run_once("w", fail)
+
+    job = await outbox.backing.get_job(number)
+    assert (job.state, job.last_error) == ("pending", "OSError: no route")
+
+
 async def test_an_error_after_settling_is_logged_without_a_retry(outbox, caplog):
     """A delivery acknowledges its message and then raises. The log does not promise a retry."""
 

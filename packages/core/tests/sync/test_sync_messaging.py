@@ -142,6 +142,21 @@ def test_inspection_and_maintenance_methods_work_synchronously(blocking):
     assert [] == blocking.diagnose()
 
 
+def test_a_logging_error_does_not_prevent_the_retry(blocking, monkeypatch):
+    """A record factory or a log handler of the application raises."""
+    outbox = blocking.outbox("o")
+    number = outbox.enqueue(1)
+
+    def fail(*_, **__):
+        raise OSError
+
+    with monkeypatch.context() as patch:
+        patch.setattr("logging.Logger.makeRecord", fail)
+        assert outbox.run_once("w", fail)
+
+    assert outbox.backing.get_job(number).state == "pending"
+
+
 def test_a_failed_delivery_is_logged(blocking, caplog):
     """A delivery raises in `SyncOutbox.run_once`, which logs the error."""
     outbox = blocking.outbox("o")

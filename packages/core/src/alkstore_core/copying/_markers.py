@@ -8,6 +8,7 @@ from alkstore_core._state.deaths import HORIZON_TTL, horizon_key, marker
 from alkstore_core._state.keys import start_marker
 from alkstore_core._store.records import PAGE
 from alkstore_core.copying._reader import number_of
+from alkstore_core.errors import CodecError
 from alkstore_core.headers import decode_headers, is_ref
 from alkstore_core.spi import RecordWrite
 from alkstore_core.spi.compat.adapter import optional
@@ -61,5 +62,8 @@ def _marker(job: Record, job_id: int) -> RecordWrite:
 
 def _ref_of(job: Record) -> str:
     fields: Any = job.fields
-    ref = (decode_headers(fields["headers"]) or {}).get(REF_HEADER, "")
+    try:
+        ref = (decode_headers(fields["headers"]) or {}).get(REF_HEADER, "")
+    except CodecError:  # Workers ignore damaged headers too.
+        return ""
     return ref if is_ref(ref) else ""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 from typing import TYPE_CHECKING, Any, Protocol, final
 
@@ -69,7 +70,8 @@ class SyncOutbox:
         try:
             delivered = delivery(handle)
         except Exception as error:  # noqa: BLE001 - any failure is retried.
-            log_failed_delivery(self.name, handle.job, error, settled=handle.settled)
+            with contextlib.suppress(Exception):  # A logging error must not prevent the retry.
+                log_failed_delivery(self.name, handle.job, error, settled=handle.settled)
             if not handle.settled:
                 handle.retry(error)
             return True

@@ -1,5 +1,8 @@
 """A copy carries task state between engines, and ignores monitoring data."""
 
+import contextlib
+import sqlite3
+
 import pytest
 
 from alkstore_core import CopyRefused, EnqueueOpts, ManualClock, NotSupported, copy_store
@@ -49,6 +52,17 @@ async def target(clock, tmp_path):
     """An empty store."""
     async with SqliteStore(tmp_path / "target.db", clock=clock) as store:
         yield store
+
+
+@pytest.mark.parametrize("headers", ['{"tenant": 7}', "x"])
+async def test_a_job_with_damaged_headers_is_copied(target, clock, tmp_path, headers):
+    """Such headers, written by SQL, name no ref whose markers could be copied."""
+    async with SqliteStore(tmp_path / "source.db", clock=clock) as source:
+        await source.queue("q").enqueue(1)
+        with contextlib.closing(sqlite3.connect(tmp_path / "source.db")) as connection, connection:
+            connection.execute("UPDATE __alkstore_jobs SET headers = ?", (headers,))
+        await copy_store(source, target)
+    assert [job.payload for job in await target.queue("q").jobs()] == [b"1"]
 
 
 @pytest.mark.slow
