@@ -29,6 +29,16 @@ class DatabaseWrapper(base.DatabaseWrapper):
         own = ("use_iam_auth", "write_settings", "search_path", "sslcert")
         return {key: value for key, value in given.items() if key not in own}
 """
+PROXY = """
+from django.db.backends.postgresql import base
+
+class DatabaseWrapper:
+    def __init__(self, *arguments):
+        self._wrapped = base.DatabaseWrapper(*arguments)
+
+    def __getattr__(self, name):
+        return getattr(self._wrapped, name)
+"""
 TASKS = """
 from pathlib import Path
 from alkstore_core.django import app
@@ -166,12 +176,28 @@ def test_the_role_in_the_settings_stays_while_the_server_accepts_it(project, rol
     assert roles.second == project.role()
 
 
-def test_without_a_user_in_the_settings_the_backends_role_is_used(project, roles):
-    """A login from the environment would work too, but Django does not use it either."""
+def test_the_role_in_the_environment_stays_too(project, roles):
+    """That is how a project gave the store a login in 0.9, and its role has the privileges."""
     project.configure(USER="")
     project.env |= {"PGUSER": roles.first, "PGPASSWORD": "one"}
     project.supply(user=roles.second, password="one")
-    assert ("open", roles.second) == (project.open(), project.role())
+    assert ("open", roles.first) == (project.open(), project.role())
+
+
+def test_channel_binding_from_the_backend_does_not_stop_a_working_login(project, roles):
+    """The store would verify the server's certificate in its place, which Django does not."""
+    project.configure()
+    project.env["PGPASSWORD"] = "one"
+    project.supply(password="one", sslmode="require", channel_binding="require")
+    assert project.run(LOGIN).endswith("false]")
+    assert ("open", roles.first) == (project.open(), project.role())
+
+
+def test_a_listen_url_does_not_inherit_plain_text(project):
+    """The main URL may lead to a local pooler, while `PGSSLMODE` protects the `listen_url`."""
+    project.configure(LISTEN_URL, USER="u", OPTIONS={"sslmode": "disable"})
+    url, _ = json.loads(project.run(LOGIN))
+    assert {"user": "u", "password": "one"} == dict(parse_qsl(urlsplit(url).query))
 
 
 def test_a_listen_url_keeps_its_own_login(project, roles):
@@ -219,6 +245,8 @@ assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has ch
     [
         pytest.param({"ENGINE": "django.db.backends.postgresql"}, None, id="stock_backend"),
         pytest.param({"options": {"listen_url": "postgres://u:own@h/d"}}, None, id="own_password"),
+        pytest.param({"options": {"listen_url": "postgres://u:p[x]@h/d"}}, None, id="bracket"),
+        pytest.param({"options": {"listen_url": "postgres://u:12#x@h/d"}}, None, id="hash"),
         pytest.param({"OPTIONS": {"write_settings": True}}, ("/d?", {}, True), id="new_password"),
         pytest.param(
             {"OPTIONS": {"search_path": "live", "sslcert": "c.pem", "use_iam_auth": True}},
@@ -272,6 +300,13 @@ def test_the_backend_replaces_only_what_the_project_has_not_chosen(project, sett
         login = (address + mark, dict(parse_qsl(query)), login[1])
         expected = (expected[0], usual | expected[1], expected[2])
     assert expected == login
+
+
+def test_a_backend_may_be_a_proxy(project):
+    """Its class has no `get_connection_params`, so the store uses the login in the settings."""
+    project.configure(PASSWORD="one")
+    (project.home / "tokens" / "base.py").write_text(PROXY)
+    assert "open" == project.open()
 
 
 def test_tokens_in_the_settings_open_no_further_stores(project):

@@ -17,6 +17,15 @@ def connected(connection, **_):
     connection.cursor().execute("SET search_path = live, public")
 connection_created.connect(connected)
 """
+REVOKED = """
+from django.db.backends.signals import connection_created
+def connected(connection, **_):
+    connection.cursor().execute(
+        "REVOKE ALL ON pg_settings FROM PUBLIC; GRANT ALL ON django_migrations TO PUBLIC; "
+        "SET ROLE pg_write_all_data"
+    )
+connection_created.connect(connected)
+"""
 ROUTER = "DATABASE_ROUTERS = [object()]\n"
 TENANTS = "INSTALLED_APPS += ['django_tenants']\n"
 TESTS = """
@@ -109,6 +118,12 @@ def test_migrate_warns_a_project_with_its_own_search_path(manage, tmp_path, sett
     """The warning needs a path of the project's own, and no choice of `store_schema`."""
     (tmp_path / "django_tenants.py").touch()  # Only its presence in INSTALLED_APPS matters.
     assert warns == ("run each other's jobs" in manage(settings, "migrate"))
+
+
+def test_migrate_needs_no_right_to_read_the_settings(manage):
+    """The check only warns, so it is skipped if `pg_settings` is revoked."""
+    manage("", "migrate")
+    assert "No migrations to apply" in manage(REVOKED, "migrate")
 
 
 def test_tests_start_with_an_empty_store_in_the_chosen_schema(manage, tmp_path):
