@@ -350,8 +350,8 @@ async def test_a_publish_that_fails_to_ask_for_the_function_is_not_written(postg
 
 
 async def test_row_security_is_reported_until_each_table_has_a_policy(roles, sql):
-    """Row-level security without a permissive policy for the role is an error. With one, the rows
-    may all be visible, so it is only information. The tables' owner is exempt.
+    """Row-level security without a permissive policy for the role is an error, once the table is
+    in use. A policy for some rows is information, and one for all is fine. The owner is exempt.
     """
     await migrate(roles.owner)
     app, owner = (urlsplit(url).username for url in (roles.app, roles.owner))
@@ -369,7 +369,10 @@ async def test_row_security_is_reported_until_each_table_has_a_policy(roles, sql
         await sql.execute("CREATE TABLE alkstore.own (); CREATE TABLE public.__alkstore_jobs ()")
         for table in ("alkstore.own", "public.__alkstore_jobs"):
             assert [] == await finding_after(secure.format(table))
-        assert [(code, "error", ["jobs"])] == await finding_after(secure.format(jobs))
+        assert [(code, "info", ["jobs"])] == await finding_after(secure.format(jobs)), "not in use"
+        await owners.queue("hidden").enqueue(1)
+        await owners.stream("hidden").publish(1)
+        assert [(code, "error", ["jobs"])] == await finding_after("SELECT")
         assert [] == await owners.diagnose()
         for statement in (
             secure.format(events),
@@ -380,9 +383,11 @@ async def test_row_security_is_reported_until_each_table_has_a_policy(roles, sql
             assert [(code, "error", ["events", "jobs"])] == await finding_after(statement)
         policy = "CREATE POLICY everything ON {} TO {} USING (true)"
         assert [(code, "error", ["events"])] == await finding_after(policy.format(jobs, app))
-        found = await finding_after(policy.format(events, "PUBLIC"))
+        partial = f"CREATE POLICY some_rows ON {events} USING (key IS NULL)"
+        assert [(code, "info", ["events"])] == await finding_after(partial)
+        assert [] == await finding_after(policy.format(events, "PUBLIC"))
+        found = await finding_after("REVOKE SELECT ON pg_policy FROM PUBLIC")
         assert [(code, "info", ["events", "jobs"])] == found
-        assert found == await finding_after("REVOKE SELECT ON pg_policy FROM PUBLIC")
         await use_queues(store)
         await use_streams(store)
 
@@ -413,8 +418,9 @@ async def test_the_records_of_a_hidden_job_are_not_pruned(roles, sql, table, cap
 async def test_a_worker_warns_that_its_jobs_are_hidden(roles, sql, caplog):
     """A worker starts while row-level security hides the jobs. It logs the reason."""
     await migrate(roles.owner)
-    await sql.execute("ALTER TABLE alkstore.__alkstore_jobs ENABLE ROW LEVEL SECURITY")
     async with PostgresStore(roles.app) as store:
+        await store.queue("t").enqueue(1)
+        await sql.execute("ALTER TABLE alkstore.__alkstore_jobs ENABLE ROW LEVEL SECURITY")
         app, stop = App(store), StopToken()
         app.task(lambda: None, name="t")
         worker = asyncio.create_task(app.run(stop=stop, signals=False))
@@ -424,7 +430,9 @@ async def test_a_worker_warns_that_its_jobs_are_hidden(roles, sql, caplog):
 
 
 async def test_a_copy_refuses_a_source_that_hides_rows(roles, sql):
-    """Row-level security hides the source's job. The copy works once a policy shows the job."""
+    """Row-level security hides the source's job. The copy works once a policy shows the job, even
+    though an unused table has none.
+    """
     await migrate(roles.owner)
     async with PostgresStore(roles.app) as source:
         await source.queue("q").enqueue(1)
@@ -433,6 +441,7 @@ async def test_a_copy_refuses_a_source_that_hides_rows(roles, sql):
             with pytest.raises(CopyRefused, match="row-level security"):
                 await copy_store(source, target)
             await sql.execute("CREATE POLICY everything ON alkstore.__alkstore_jobs USING (true)")
+            await sql.execute("ALTER TABLE alkstore.__alkstore_events ENABLE ROW LEVEL SECURITY")
             assert 1 == (await copy_store(source, target)).jobs
 
 

@@ -5,6 +5,7 @@ import copy
 
 import pytest
 from server import sqlalchemy_url
+from sqlalchemy import AssertionPool, StaticPool
 from sqlalchemy.ext.asyncio import create_async_engine
 from waiting import until
 
@@ -64,6 +65,11 @@ def test_an_unclear_name_is_rejected(target, opts, message):
     """An empty, invalid or contradicted name raises, because a guess could select another store."""
     with pytest.raises(InvalidArgument, match=message):
         PostgresStore(target, opts=opts)
+
+
+def test_the_default_name_is_a_plain_string():
+    """Serializers such as PyYAML's reject a subclass."""
+    assert type(PostgresOpts().schema) is str
 
 
 def test_the_name_is_shown_in_a_url():
@@ -170,3 +176,14 @@ async def test_an_apps_worker_sees_the_path_of_its_database(postgres_url, sql, c
         worker.cancel()
         await asyncio.wait([worker])
         await app.close()
+
+
+@pytest.mark.parametrize("pool", [StaticPool, AssertionPool])
+async def test_the_check_leaves_an_only_connection_alone(postgres_url, pool):
+    """In the background, it would use the connection at the same time as the next call."""
+    engine = create_async_engine(sqlalchemy_url(postgres_url), poolclass=pool)
+    async with PostgresStore(engine) as store:
+        await store.queue("q").enqueue(1)
+        assert await (await store.queue("q").claim_one("w")).ack()
+        assert store._runtime.engine._path_check is None
+    await engine.dispose()

@@ -42,12 +42,15 @@ _applies = (
     "polcmd IN ('*', 'r') AND "
     "EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))"
 )
-WITHOUT_POLICY: Final = SECURED.where(
-    ~exists().where(
-        _policies.c.polrelid == _classes.c.oid,
-        _policies.c.polpermissive,
-        literal_column(_applies, Boolean),
-    )
+_policy = exists().where(
+    _policies.c.polrelid == _classes.c.oid,
+    _policies.c.polpermissive,
+    literal_column(_applies, Boolean),
+)
+_is_used = func.pg_relation_size(_classes.c.oid) > literal_column("0")
+WITHOUT_POLICY: Final = SECURED.where(~_policy, _is_used)
+WITHOUT_FULL_POLICY: Final = SECURED.where(
+    ~_policy.where(literal_column("pg_get_expr(polqual, polrelid) = 'true'", Boolean))
 )
 
 
@@ -61,20 +64,22 @@ def row_security_problem(schema: str, tables: Iterable[str]) -> str:
 
 
 def without_policy(schema: str) -> Op[list[str]]:
-    """Return the store's tables of which this role certainly sees no row."""
+    """Return the store's tables that have been written to, but show this role no row."""
     if not (yield MAY_READ_POLICIES, {}).rows[0][0]:
         return []
     return [name for (name,) in (yield WITHOUT_POLICY, {"schema": schema}).rows]
 
 
 def check_row_security(schema: str) -> Op[list[Finding]]:
-    """Report the tables with row-level security: as an error if no policy shows the role a row."""
-    if not (secured := [name for (name,) in (yield SECURED, {"schema": schema}).rows]):
+    """Report the secured tables that lack a policy for all rows: as an error if they show none."""
+    if not (secured := (yield SECURED, {"schema": schema}).rows):
         return []
     if hidden := (yield from without_policy(schema)):
         return [Finding(code=_CODE, severity="error", message=row_security_problem(schema, hidden))]
+    if (yield MAY_READ_POLICIES, {}).rows[0][0]:
+        secured = (yield WITHOUT_FULL_POLICY, {"schema": schema}).rows
     message = (
-        f"row-level security applies to {', '.join(secured)}; there is nothing to do if their "
-        "policies let this role see and change every row"
+        f"row-level security applies to {', '.join(name for (name,) in secured)}; there is nothing "
+        "to do if their policies let this role see and change every row"
     )
-    return [Finding(code=_CODE, severity="info", message=message)]
+    return [Finding(code=_CODE, severity="info", message=message)] if secured else []

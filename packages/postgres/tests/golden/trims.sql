@@ -1,10 +1,3 @@
--- LOCK
-SELECT pg_advisory_xact_lock($1::BIGINT) IS NOT NULL AS anon_1
-WHERE (SELECT alkstore.__alkstore_events."offset"
-FROM alkstore.__alkstore_events
-WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($2::VARCHAR, -9223372036854775807) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($2::VARCHAR, $3::BIGINT) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
- LIMIT $4::BIGINT OFFSET 0) IS NOT NULL;
-
 -- TRY_LOCK
 SELECT pg_try_advisory_xact_lock($1::BIGINT) AS pg_try_advisory_xact_lock_1
 WHERE (SELECT alkstore.__alkstore_events."offset"

@@ -7,7 +7,7 @@ leave older events before a gap, which a subscriber takes for commits that a fai
 from __future__ import annotations
 
 from hashlib import blake2b
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sqlalchemy import BigInteger, bindparam, delete, func, select
 
@@ -18,24 +18,23 @@ from alkstore_postgres._ops.streams import lowest
 if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
 
+WAIT_S: Final = 10
+"""How long a trim waits for its turn, before it gives up and deletes nothing."""
+POLL_S: Final = 0.02
+
 _key = bindparam("lock", type_=BigInteger)
 _has_work = lowest.scalar_subquery().is_not(None)
-LOCK = select(func.pg_advisory_xact_lock(_key).is_not(None)).where(_has_work)
 TRY_LOCK = select(func.pg_try_advisory_xact_lock(_key)).where(_has_work)
 
 _gone = locked(events, among(events.c.offset, materialized(lowest, "chosen")), skip=True)
 TRIM = delete(events).where(among(events.c.offset, _gone))
 
 
-def trim_events(schema: str, stream: str, horizon: int, limit: int, is_joined: bool) -> Op[int]:
-    """Delete up to `limit` events with an offset <= `horizon`, lowest first.
-
-    An application's transaction holds other locks, so it could deadlock if it waited for another
-    trim. It deletes nothing instead.
-    """
+def trim_events(schema: str, stream: str, horizon: int, limit: int) -> Op[int | None]:
+    """Delete the lowest `limit` events up to `horizon`. During another trim, return `None`."""
     digest = blake2b(f"trim\0{schema}\0{stream}".encode(), digest_size=8).digest()
     row = {"stream": stream, "horizon": horizon, "lock": int.from_bytes(digest, "big", signed=True)}
-    answer = yield TRY_LOCK if is_joined else LOCK, {**row, "limit": 1}
-    if not (answer.rows and answer.rows[0][0]):
+    answer = yield TRY_LOCK, {**row, "limit": 1}
+    if not answer.rows:
         return 0
-    return (yield TRIM, {**row, "limit": limit}).count
+    return (yield TRIM, {**row, "limit": limit}).count if answer.rows[0][0] else None
