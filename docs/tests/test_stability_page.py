@@ -19,6 +19,7 @@ PAGE = ROOT / "docs/reference/stability.md"
 
 
 def run(command, url):
+    """Run a command in a strict shell, on the store at `url`."""
     path = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
     return subprocess.run(
         ["bash", "-o", "pipefail", "-ec", command],
@@ -30,6 +31,7 @@ def run(command, url):
 
 
 async def leave_a_job_waiting(path):
+    """Enqueue a job that has been ready for years."""
     async with SqliteStore(path, clock=ManualClock()) as store:
         await store.queue("mail").enqueue("hello")
 
