@@ -1,8 +1,10 @@
 """The transport's behavior, seen through kombu."""
 
+import asyncio
 import json
 import math
 import time
+from unittest.mock import AsyncMock, Mock
 from urllib.parse import quote
 
 import pytest
@@ -11,6 +13,7 @@ from celery_rig import receive, until
 from kombu import Connection, Exchange, Queue
 
 from alkstore_celery._background import Background
+from alkstore_celery._broadcasts import _trim
 from alkstore_celery._leases import Leases, Outcome
 from alkstore_core import DatabaseError, InvalidArgument, JobHandle
 from alkstore_core.sync import SyncFleet
@@ -216,6 +219,15 @@ def test_senders_delete_old_control_commands(url, rigs):
     rig.app.control.revoke("first")
     first = stream.bounds().first
     until(lambda: time.sleep(0.3) or rig.app.control.revoke("x") or stream.bounds().first > first)
+
+
+def test_a_trim_of_commands_ends_if_another_has_the_turn():
+    """Each further try would make the sender wait again."""
+    stream = AsyncMock()
+    stream.read_since.side_effect = lambda _, size: [Mock(created_at=0)] * size
+    stream.trim_to.return_value = 0
+    asyncio.run(_trim(stream, before=1, pages=3))
+    assert 1 == stream.trim_to.await_count
 
 
 def test_passwords_are_hidden():

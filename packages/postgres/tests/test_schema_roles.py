@@ -384,7 +384,12 @@ async def test_row_security_is_reported_until_each_table_has_a_policy(roles, sql
         policy = "CREATE POLICY everything ON {} TO {} USING (true)"
         assert [(code, "error", ["events"])] == await finding_after(policy.format(jobs, app))
         partial = f"CREATE POLICY some_rows ON {events} USING (key IS NULL)"
-        assert [(code, "info", ["events"])] == await finding_after(partial)
+        assert [(code, "info", ["events", "jobs"])] == await finding_after(partial)
+        for statement in (
+            f"DROP POLICY only_narrows ON {jobs}",
+            f"CREATE POLICY only_reads ON {events} FOR SELECT USING (true)",
+        ):
+            assert [(code, "info", ["events"])] == await finding_after(statement)
         assert [] == await finding_after(policy.format(events, "PUBLIC"))
         found = await finding_after("REVOKE SELECT ON pg_policy FROM PUBLIC")
         assert [(code, "info", ["events", "jobs"])] == found

@@ -66,9 +66,8 @@ async def _trim(stream: StreamHandle, before: int, pages: int) -> None:
     # Read a single event first, because there is often nothing old enough to delete.
     for size in (1, *[PAGE] * pages):
         old = [event for event in await stream.read_since(0, size) if event.created_at < before]
-        if old:
-            await stream.trim_to(old[-1].offset)
-        if len(old) < size:
+        # If the trim deletes nothing, another process is trimming.
+        if not old or not await stream.trim_to(old[-1].offset) or len(old) < size:
             return
 
 

@@ -17,7 +17,7 @@ from alkstore_core.integers import check_i64
 from alkstore_core.spi import Fired, Topic
 from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import check_label
-from alkstore_core.support.own_saves import note_save
+from alkstore_core.support.own_saves import note_read, note_save
 from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
@@ -119,6 +119,7 @@ class StreamHandle:
     async def get_offset(self, consumer: str) -> int:
         """Return the consumer's saved offset, or 0 if it has none."""
         request = requests.get_offset(self._name, consumer)
+        note_read(*request)
         return await self._runtime.session().get_offset(*request)
 
     @commits_in_steps
@@ -127,7 +128,7 @@ class StreamHandle:
 
         Events are never deleted automatically. They are removed in atomic batches of 1,000, oldest
         first. Saved offsets remain valid and no receiver is woken. A consumer that misses events
-        because of this logs a warning.
+        because of this logs a warning. A trim that has waited too long for another stops early.
         """
         until = check_i64("horizon", horizon)
         await record_trim(self._runtime, self._name, until)

@@ -37,20 +37,16 @@ MAY_READ_POLICIES: Final = select(
     literal_column("has_table_privilege('pg_catalog.pg_policy', 'SELECT')", Boolean)
 )
 
-# The commands * and r are ALL and SELECT, and the role 0 is PUBLIC.
-_applies = (
-    "polcmd IN ('*', 'r') AND "
-    "EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))"
-)
-_policy = exists().where(
-    _policies.c.polrelid == _classes.c.oid,
-    _policies.c.polpermissive,
-    literal_column(_applies, Boolean),
-)
+# The role 0 is PUBLIC, and the commands * and r are ALL and SELECT.
+_applies = "EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))"
+_policy = exists().where(_policies.c.polrelid == _classes.c.oid, literal_column(_applies, Boolean))
+_shows_rows = literal_column("polpermissive AND polcmd IN ('*', 'r')", Boolean)
+_allows_all = literal_column("polcmd = '*' AND pg_get_expr(polqual, polrelid) = 'true'", Boolean)
 _is_used = func.pg_relation_size(_classes.c.oid) > literal_column("0")
-WITHOUT_POLICY: Final = SECURED.where(~_policy, _is_used)
+
+WITHOUT_POLICY: Final = SECURED.where(~_policy.where(_shows_rows), _is_used)
 WITHOUT_FULL_POLICY: Final = SECURED.where(
-    ~_policy.where(literal_column("pg_get_expr(polqual, polrelid) = 'true'", Boolean))
+    ~_policy.where(_allows_all) | _policy.where(~_policies.c.polpermissive)
 )
 
 

@@ -19,7 +19,7 @@ class OwnSaves:
     in_tx: int = 0
     """That of a `save_offset_tx` which is final: once it has committed, there is no retry."""
     has_read: bool = False
-    """Whether this attempt has read the offset in a transaction, as it does to detect a repeat."""
+    """Whether this attempt has read the saved offset, as a handler does to detect a repeat."""
 
 
 OWN_SAVES: Final[ContextVar[OwnSaves | None]] = ContextVar("alkstore_own_saves", default=None)
@@ -42,7 +42,7 @@ def note_save(stream: str, consumer: str, offset: int, *, in_tx: bool = False) -
 
 
 def note_read(stream: str, consumer: str) -> None:
-    """Note that a transaction reads a consumer's offset, if it is that of the running handler."""
+    """Note a read of a consumer's offset, if it is that of the running handler."""
     if own := _own_saves(stream, consumer):
         own.has_read = True
 

@@ -226,10 +226,11 @@ def checking(desk, how="offset"):
     """Return a handler that writes only if the saved offset is before its event."""
 
     async def handle(number: int, event: StreamEvent):
+        is_new = how == "plain" and await desk.stream.get_offset("ledger") < event.offset
         async with desk.store.transaction() as tx:
             if how == "offset":
                 is_new = await tx.get_offset_tx(*NAMES) < event.offset
-            else:
+            elif how == "events":
                 is_new = event in await tx.read_from_consumer_tx(*NAMES, 1)
             if is_new:
                 await tx.enqueue_tx("ledger", number)
@@ -239,7 +240,7 @@ def checking(desk, how="offset"):
     return handle
 
 
-@pytest.mark.parametrize("how", ["offset", "events"])
+@pytest.mark.parametrize("how", ["offset", "events", "plain"])
 async def test_a_handler_that_checks_its_offset_is_retried(desk, first, clock, how):
     """As in 0.9, the work after the commit is repeated, and the write is not."""
     async with desk.running(checking(desk, how)):
