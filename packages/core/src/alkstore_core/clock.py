@@ -13,6 +13,7 @@ from alkstore_core.support.durations import (
     to_seconds,
     whole_seconds,
 )
+from alkstore_core.support.spawning import call_on, set_done
 
 if TYPE_CHECKING:
     from datetime import timedelta
@@ -70,7 +71,7 @@ class ManualClock:
             if t > self._now:
                 self._sleepers.add(sleeper)
             else:
-                sleeper.wake()
+                set_done(sleeper.woken)
         try:
             await sleeper.woken
         finally:
@@ -103,7 +104,7 @@ class ManualClock:
             for sleeper in due:
                 sleeper.report = loop, loop.create_future()
         for sleeper in due:
-            sleeper.release()
+            call_on(sleeper.loop, set_done, sleeper.woken)
         await asyncio.sleep(0)
         deadline = loop.time() + _SETTLE_TIMEOUT
         while due := [sleeper for sleeper in due if not sleeper.is_settled()]:
@@ -126,14 +127,6 @@ class _Sleeper:
         self.woken: asyncio.Future[None] = self.loop.create_future()
         self.report: tuple[asyncio.AbstractEventLoop, asyncio.Future[None]] | None = None
 
-    def wake(self) -> None:
-        _finish(self.woken)
-
-    def release(self) -> None:
-        """Wake the sleeping task. Safe to call from any thread."""
-        with contextlib.suppress(RuntimeError):  # Its event loop is closed.
-            self.loop.call_soon_threadsafe(self.wake)
-
     def is_settled(self) -> bool:
         """Return whether the task has resumed, or never will."""
         return self.loop.is_closed() or self.report is None or self.report[1].done()
@@ -151,9 +144,4 @@ class _Sleeper:
                 self.loop.call_soon(self._count_down, turns - 1)
             elif self.report is not None:
                 loop, settled = self.report
-                loop.call_soon_threadsafe(_finish, settled)
-
-
-def _finish(future: asyncio.Future[None]) -> None:
-    if not future.done():
-        future.set_result(None)
+                loop.call_soon_threadsafe(set_done, settled)

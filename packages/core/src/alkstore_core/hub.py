@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import weakref
+from functools import partial
 from typing import TYPE_CHECKING
 
 from alkstore_core.spi import Fired, Signals, Subscription
+from alkstore_core.support.spawning import call_on
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -102,16 +103,9 @@ class Hub(Signals):
         self._next += 1
         number = self._next
         loop = asyncio.get_running_loop()
-
-        def detach() -> None:
-            self._detach(topic, number)
-
-        def detach_soon() -> None:
-            # The garbage collector may call this in any thread, even after the loop has closed.
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(detach)
-
-        subscription = HubSubscription(mark, detach, detach_soon)
+        detach = partial(self._detach, topic, number)
+        # The garbage collector may detach it in any thread, even after the loop has closed.
+        subscription = HubSubscription(mark, detach, partial(call_on, loop, detach))
         if self._closed:
             subscription.close()
         else:

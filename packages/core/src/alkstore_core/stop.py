@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
+
+from alkstore_core.support.spawning import call_on, set_done
 
 
 class StopToken:
@@ -26,9 +27,7 @@ class StopToken:
         # Set the flag first, so that a waiter that registers after the copy below sees it.
         self._stopped = True
         for waiter, loop in self._waiters.copy().items():
-            # The waiter's loop may have closed.
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(_finish, waiter)
+            call_on(loop, set_done, waiter)
 
     async def wait(self) -> None:
         """Wait until `stop` is called. Safe to cancel."""
@@ -40,8 +39,3 @@ class StopToken:
                 await waiter
         finally:
             del self._waiters[waiter]
-
-
-def _finish(waiter: asyncio.Future[None]) -> None:
-    if not waiter.done():
-        waiter.set_result(None)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import atexit
-import contextlib
 import logging
 from collections import Counter
 from typing import TYPE_CHECKING, Final, TypeVar
@@ -13,9 +12,10 @@ from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.support.native_threads import native, new_event_loop, start_native_thread
 from alkstore_core.support.platforms import register_at_fork
-from alkstore_core.support.spawning import start_task
+from alkstore_core.support.spawning import call_on, start_task
 
 if TYPE_CHECKING:
+    import contextlib
     import contextvars
     from collections.abc import Awaitable, Callable
 
@@ -81,8 +81,7 @@ class Portal:
 
     def spawn(self, work: Callable[[], Awaitable[object]]) -> None:
         """Start `work` without waiting. Safe in a finalizer: it takes no lock and never raises."""
-        with contextlib.suppress(RuntimeError):
-            self._loop.call_soon_threadsafe(self._start, work)
+        call_on(self._loop, self._start, work)
 
     def end(self, within: float | None = None) -> None:
         """Reject new calls, finish or cancel the running ones, and stop the thread."""

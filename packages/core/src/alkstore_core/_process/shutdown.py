@@ -15,7 +15,7 @@ from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
 from alkstore_core.support.native_threads import native
 from alkstore_core.support.platforms import ENDS, signal_main_thread
-from alkstore_core.support.spawning import start_task
+from alkstore_core.support.spawning import call_on, start_task
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Generator, Iterable
@@ -120,8 +120,7 @@ class Shutdown:
         # Log on the event loop, because logging takes a lock and a signal handler must not. The
         # loop may belong to another thread and may have closed already.
         if self._loop is not None and not self._supervised:
-            with contextlib.suppress(RuntimeError):
-                self._loop.call_soon_threadsafe(log)
+            call_on(self._loop, log)
 
 
 @contextlib.asynccontextmanager

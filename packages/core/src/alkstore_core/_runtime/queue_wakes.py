@@ -13,7 +13,7 @@ from alkstore_core.hub import Hub
 from alkstore_core.spi import Fired, Topic
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, Outages
-from alkstore_core.support.spawning import start_task
+from alkstore_core.support.spawning import set_done, start_task
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
@@ -172,7 +172,7 @@ class QueueWakes(Hub):
     def _ask_now(self) -> None:
         self._nudged = True
         if self._nudge is not None:
-            _set(self._nudge)
+            set_done(self._nudge)
 
     def _can_rest(self) -> bool:
         return not self._check_owed and self.is_on_standby()
@@ -230,11 +230,11 @@ class QueueWakes(Hub):
             return
         loop = asyncio.get_running_loop()
         nudge = self._nudge = loop.create_future()
-        alarm = loop.call_later(ASK_AGAIN, _set, nudge)
+        alarm = loop.call_later(ASK_AGAIN, set_done, nudge)
         sleeper = None
         if seconds is not None:
             sleeper = start_task(self._runtime.sleep_since(start, seconds))
-            sleeper.add_done_callback(lambda _: _set(nudge))
+            sleeper.add_done_callback(lambda _: set_done(nudge))
         try:
             await nudge
         finally:
@@ -242,8 +242,3 @@ class QueueWakes(Hub):
             alarm.cancel()
             if sleeper is not None:
                 sleeper.cancel()
-
-
-def _set(future: asyncio.Future[None]) -> None:
-    if not future.done():
-        future.set_result(None)

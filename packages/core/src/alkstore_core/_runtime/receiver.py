@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import weakref
 from typing import TYPE_CHECKING, Self
 
 from alkstore_core.errors import DatabaseError
 from alkstore_core.integers import check_class
 from alkstore_core.stop import StopToken
-from alkstore_core.support.spawning import start_task
+from alkstore_core.support.spawning import call_on, start_task
 
 if TYPE_CHECKING:
     from types import TracebackType
@@ -47,7 +46,8 @@ class Receiver:
         if stop is not None:
             loop = asyncio.get_running_loop()
             task = start_task(_end_on(stop, weakref.ref(self)))
-            self._lost = weakref.finalize(self, _cancel, loop, task)
+            # The garbage collector can run in any thread, and after the loop has closed.
+            self._lost = weakref.finalize(self, call_on, loop, task.cancel)
             self._lost.atexit = False
 
     def end(self) -> None:
@@ -79,9 +79,3 @@ async def _end_on(stop: StopToken, reference: weakref.ref[Receiver]) -> None:
     receiver = reference()
     if receiver is not None:
         receiver.end()
-
-
-def _cancel(loop: asyncio.AbstractEventLoop, task: asyncio.Task[None]) -> None:
-    # The garbage collector can run in any thread, and after the loop has closed.
-    with contextlib.suppress(RuntimeError):
-        loop.call_soon_threadsafe(task.cancel)

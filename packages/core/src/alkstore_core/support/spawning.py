@@ -1,18 +1,20 @@
-"""Create asyncio tasks that do not run before their creator has yielded to the event loop.
+"""Start and wake asyncio tasks.
 
 With `asyncio.eager_task_factory`, a task starts inside `create_task`: before its creator has
-stored it or finished the state that it reads.
+stored it or finished the state that it reads. Those started here wait until their creator yields.
 """
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import sys
 from contextvars import Context
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Coroutine
+    from collections.abc import Awaitable, Callable, Coroutine
+    from concurrent.futures import Future
 
 T = TypeVar("T")
 
@@ -45,3 +47,15 @@ def start_task(
 def as_future(work: Awaitable[T]) -> asyncio.Future[T]:
     """Return a future, like `asyncio.ensure_future`, but never start a coroutine eagerly."""
     return start_task(work) if asyncio.iscoroutine(work) else asyncio.ensure_future(work)
+
+
+def set_done(future: asyncio.Future[None] | Future[None]) -> None:
+    """Complete a future, unless it is already done or cancelled."""
+    if not future.done():
+        future.set_result(None)
+
+
+def call_on(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *args: Any) -> None:
+    """Schedule a callback unless the loop has closed. Safe in any thread or signal handler."""
+    with contextlib.suppress(RuntimeError):
+        loop.call_soon_threadsafe(callback, *args)
