@@ -17,13 +17,13 @@ YEAR = 365 * 86_400
 
 async def _set_back(real, self):
     await real(self)
-    if self._last is not None:
+    if self._event is not None:
         auto = self._runtime.engine.auto
-        await rewind(auto, self._stream.name, self._consumer, self._last)
+        await rewind(auto, self._stream.name, self._consumer, self._event.offset)
 
 
 async def _saves_nothing_read(real, self):
-    if self._last is None:
+    if self._event is None:
         await self._stream.save_offset(self._consumer, self._position)
     await real(self)
 

@@ -65,9 +65,8 @@ class Lock(LockHandle):
 
         """
         seconds = check_duration("ttl", ttl)
-        if self._runtime.slot.taken:
-            await self._runtime.wait_to_write("renew", urgent=True)
-        return await self._runtime.session().renew_as(self._name, self._owner, self._token, seconds)
+        session = await self._runtime.writer("renew", urgent=True)
+        return await session.renew_as(self._name, self._owner, self._token, seconds)
 
     async def release(self) -> bool:
         """Release the lock. Return `False` if it was no longer held.
@@ -77,9 +76,8 @@ class Lock(LockHandle):
             Closed: the store is not open.
 
         """
-        if self._runtime.slot.taken:
-            await self._runtime.wait_to_write("release")
-        return await self._runtime.session().release_lock_as(self._name, self._owner, self._token)
+        session = await self._runtime.writer("release")
+        return await session.release_lock_as(self._name, self._owner, self._token)
 
     async def __aenter__(self) -> Self:
         return self

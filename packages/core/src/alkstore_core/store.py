@@ -147,9 +147,8 @@ class Store:
         label = check_name("lock", name)
         holder = check_label("owner", owner)
         seconds = check_duration("ttl", ttl)
-        if self._runtime.slot.taken:
-            await self._runtime.wait_to_write("try_lock")
-        token = await self._runtime.session().acquire(label, holder, seconds)
+        session = await self._runtime.writer("try_lock")
+        token = await session.acquire(label, holder, seconds)
         return None if token is None else Lock(self._runtime, label, holder, token)
 
     # -- transactions ---------------------------------------------------------------------
@@ -188,18 +187,14 @@ class Store:
 
         """
         entry = requests.schedule(name, spec, queue, payload, opts)
-        if self._runtime.slot.taken:
-            await self._runtime.wait_to_write("schedule")
-        session = self._runtime.session()
+        session = await self._runtime.writer("schedule")
         return await session.put_schedule(entry, wake=(requests.SCHEDULES,))
 
     @commits_in_steps
     async def unschedule(self, name: str) -> bool:
         """Delete a schedule and return whether it existed."""
         label = check_name("schedule", name)
-        if self._runtime.slot.taken:
-            await self._runtime.wait_to_write("unschedule")
-        session = self._runtime.session()
+        session = await self._runtime.writer("unschedule")
         existed = await session.delete_schedule(label, wake=(requests.SCHEDULES,))
         await optional(session).delete_record(LAST_RUN_PREFIX + queue_schedule(label), None)
         return existed

@@ -134,9 +134,8 @@ class StreamHandle:
         await record_trim(self._runtime, self._name, until)
         trimmed = 0
         while True:
-            if self._runtime.slot.taken:
-                await self._runtime.wait_to_write("trim_to")
-            count = await self._runtime.session().trim(self._name, until, CHUNK)
+            session = await self._runtime.writer("trim_to")
+            count = await session.trim(self._name, until, CHUNK)
             trimmed += count
             if count < CHUNK:
                 return trimmed
@@ -194,7 +193,6 @@ class EventReceiver(Receiver):
         "_checkpoint",
         "_consumer",
         "_event",
-        "_last",
         "_position",
         "_reading",
         "_start",
@@ -215,7 +213,6 @@ class EventReceiver(Receiver):
         self._stream = stream
         self._consumer = consumer
         self._start = self._position = position
-        self._last: int | None = None
         self._event: StreamEvent | None = None
         saved = 0 if consumer == NO_CONSUMER else position
         self._checkpoint = Checkpoint(runtime, stream.name, consumer, saved)
@@ -246,7 +243,6 @@ class EventReceiver(Receiver):
         if self._ended:
             return None
         event = self._event = self._buffer.popleft()
-        self._last = event.offset
         return event
 
     async def save_offset(self) -> None:
@@ -314,7 +310,7 @@ class EventReceiver(Receiver):
             *(self._consumer, self._stream.name, self._position, position),
         )
         self._position = position
-        self._event = self._last = None
+        self._event = None
         self._checkpoint = Checkpoint(self._runtime, self._stream.name, self._consumer, saved)
 
     async def _has_closed(self) -> bool:

@@ -119,7 +119,6 @@ async def last_offset(session: Session, stream: str, low: int, high: int) -> int
 
 
 async def _put(runtime: Runtime, keys: Sequence[str], offset: int, ttl: int) -> None:
-    if runtime.slot.taken:
-        await runtime.wait_to_write("trim_to")
+    session = await runtime.writer("trim_to")
     writes = [RecordWrite(key, json.dumps(offset), new_id(), ttl) for key in keys]
-    await runtime.session().put_records(writes)
+    await session.put_records(writes)
