@@ -7,7 +7,7 @@ import contextvars
 import logging
 import threading
 from threading import Lock
-from typing import TYPE_CHECKING, Generic, Protocol, TypeVar
+from typing import TYPE_CHECKING, Generic, TypeAlias, TypeVar
 
 from alkstore_core._blocking.async_advice import explain_lock
 from alkstore_core.errors import Closed
@@ -25,13 +25,8 @@ _log = logging.getLogger(__name__)
 # Keeps clean-up tasks alive. asyncio holds tasks weakly, and their caller may have stopped waiting.
 _endings: set[asyncio.Task[None]] = set()
 
-
-class Submit(Protocol):
-    """Schedules a callback on the background event loop."""
-
-    def __call__(self, callback: Callable[[], None], context: contextvars.Context, /) -> None:
-        """Schedule the callback, or raise `Closed`."""
-
+Submit: TypeAlias = "Callable[[Callable[[], None], contextvars.Context], None]"
+"""Schedules a callback on the background event loop, or raises `Closed`."""
 
 # One thread-local object per `threading.local` class, because gevent may replace that class after
 # this module is imported.

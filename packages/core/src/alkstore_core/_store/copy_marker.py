@@ -5,10 +5,9 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
-from attrs import evolve, frozen
+from attrs import asdict, evolve, frozen
 
-from alkstore_core._runtime.lifecycle import quietly
-from alkstore_core._runtime.transaction import begin, ended_error
+from alkstore_core._runtime.transaction import atomically
 from alkstore_core.errors import CodecError, CopyRefused
 from alkstore_core.integers import I64_MAX
 from alkstore_core.payload import structure
@@ -49,19 +48,13 @@ class CopyMarker:
 
     def record(self) -> Record:
         """Return the marker as a schedule row."""
-        fields = {
-            "source": self.source,
-            "step": self.step,
-            "last": self.last,
-            "counts": self.counts,
-        }
         return Record(
             (MARKER_NAME,),
             {
                 "name": MARKER_NAME,
                 "spec": "@every 1d",
                 "queue": MARKER_NAME,
-                "payload": json.dumps(fields, separators=(",", ":")).encode(),
+                "payload": json.dumps(asdict(self), separators=(",", ":")).encode(),
                 "priority": 0,
                 "max_attempts": None,
                 "expires": None,
@@ -106,7 +99,7 @@ class TargetWriter:
             await check(session)
             await session.load("schedules", [self.marker.record()])
 
-        await self._change(put)
+        await atomically(self._runtime, put)
 
     async def advance(
         self,
@@ -132,7 +125,7 @@ class TargetWriter:
             await work(session)
             await session.load("schedules", [following.record()])
 
-        await self._change(step)
+        await atomically(self._runtime, step)
         self.marker = following
 
     async def end(self) -> None:
@@ -142,21 +135,11 @@ class TargetWriter:
             await self._hold(session, I64_MAX - self.marker.step - 1)
             await session.delete_schedule(MARKER_NAME)
 
-        await self._change(remove)
+        await atomically(self._runtime, remove)
 
     async def _hold(self, session: Session, next_fire_at: int) -> None:
         if not await session.advance(MARKER_NAME, self.marker.next_fire_at, next_fire_at):
             raise CopyRefused(_ANOTHER)
-
-    async def _change(self, work: Callable[[Session], Awaitable[None]]) -> None:
-        tx = await begin(self._runtime)
-        try:
-            async with tx as session:
-                await work(session)
-            await tx.commit()
-        except BaseException:
-            await quietly(tx.end(ended_error("rolled back, because a step of the copy failed")))
-            raise
 
 
 _ANOTHER = (

@@ -63,28 +63,6 @@ class ReadFrom(NamedTuple):
     limit: int
 
 
-class SaveOffset(NamedTuple):
-    """Arguments of `Session.save_offset`."""
-
-    stream: str
-    consumer: str
-    offset: int
-
-
-class GetOffset(NamedTuple):
-    """Arguments of `Session.get_offset`."""
-
-    stream: str
-    consumer: str
-
-
-class GetJob(NamedTuple):
-    """Arguments of `Session.get_job`."""
-
-    queue: str
-    job_id: int
-
-
 def enqueue(
     queue: str | Queue, payload: Any, opts: EnqueueOpts | None, runtime: Runtime
 ) -> InsertJobs:
@@ -160,25 +138,25 @@ def notify(channel: str, payload: Any, limit: int | None) -> tuple[Topic, ...]:
     return (topic,)
 
 
-def save_offset(stream: str, consumer: str, offset: int) -> SaveOffset:
+def save_offset(stream: str, consumer: str, offset: int) -> tuple[str, str, int]:
     """Validate an offset to save. A negative one becomes 0, the offset of a new consumer."""
     name = check_name("stream", stream)
     reader = check_label("consumer", consumer)
-    return SaveOffset(name, reader, max(check_i64("offset", offset), 0))
+    return name, reader, max(check_i64("offset", offset), 0)
 
 
-def get_offset(stream: str, consumer: str) -> GetOffset:
+def get_offset(stream: str, consumer: str) -> tuple[str, str]:
     """Validate the names of a stream and its consumer."""
-    return GetOffset(check_name("stream", stream), check_label("consumer", consumer))
+    return check_name("stream", stream), check_label("consumer", consumer)
 
 
-def get_job(queue: str | Queue, job_id: int, runtime: Runtime) -> GetJob:
+def get_job(queue: str | Queue, job_id: int, runtime: Runtime) -> tuple[str, int]:
     """Validate a job's queue and id."""
     queue = unwrapped(queue)
     if isinstance(queue, Queue):
         queue._check_store(runtime)  # noqa: SLF001 - internal to core.
         queue = queue.name
-    return GetJob(check_name("queue", queue), check_i64("job_id", job_id))
+    return check_name("queue", queue), check_i64("job_id", job_id)
 
 
 def read_since(stream: str, offset: int, limit: int) -> Read:

@@ -129,7 +129,8 @@ class Routing:
         found, renamed = {}, {}
         for name in names:
             task_name, stored_under = split_task_queue(name)
-            if self._is_taken(name) or (task_name in self.tasks and stored_under in self.named):
+            is_taken = name in self.tasks or name in self.handlers
+            if is_taken or (task_name in self.tasks and stored_under in self.named):
                 continue
             if (task := self.tasks.get(task_name)) is not None:
                 found[name] = task, stored_under
@@ -163,9 +164,6 @@ class Routing:
             if task.name.endswith(suffix) and name in naming.other_names(task.name, task.function)
         ]
         return tasks[0] if len(tasks) == 1 else None
-
-    def _is_taken(self, name: str) -> bool:
-        return name in self.tasks or name in self.handlers
 
     def _group(self, kind: str, name: str, limit: int | None) -> QueueGroup:
         return self._groups.setdefault((kind, name), QueueGroup(limit, sys.maxsize))
