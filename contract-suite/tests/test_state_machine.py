@@ -107,13 +107,13 @@ FAULTS = {
     "63 boundaries are caught up with": (
         machine.Schedules,
         core(
-            "_policy.run_times:due_boundaries", lambda real, at, step, now: real(at, step, now, 63)
+            "_policy.interval:due_boundaries", lambda real, at, step, now: real(at, step, now, 63)
         ),
     ),
     "a boundary fires a second late": (
         machine.Schedules,
         core(
-            "_policy.run_times:due_boundaries", lambda real, at, step, now: real(at, step, now - 1)
+            "_policy.interval:due_boundaries", lambda real, at, step, now: real(at, step, now - 1)
         ),
     ),
     "an enqueue wakes nobody": (

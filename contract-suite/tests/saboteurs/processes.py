@@ -121,7 +121,7 @@ SABOTEURS = {
     ),
     "processes.scheduler": Saboteur(core("_store.scheduler:_Runner._standby", _standby_fires)),
     "processes.killed.leader": Saboteur(
-        core("_policy.run_times:due_boundaries", _forgets_a_long_rest),
+        core("_policy.interval:due_boundaries", _forgets_a_long_rest),
         also={"scheduler.catch_up.each": "a schedule of one second rests for longer there"},
         stateful=True,
     ),

@@ -109,7 +109,7 @@ def due(fires=lambda fires, interval: fires, cap=lambda interval: 64):
         found = real(next_fire_at, interval, now, cap(interval))
         return found._replace(fires=fires(found.fires, interval))
 
-    return core("_policy.run_times:due_boundaries", boundaries)
+    return core("_policy.interval:due_boundaries", boundaries)
 
 
 async def _undone_by_release(real, name, token, **wake):

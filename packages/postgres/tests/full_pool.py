@@ -2,7 +2,7 @@
 
 import contextlib
 
-from alkstore_core.support.short_transaction import SHORT_TRANSACTION
+from alkstore_core.support.transaction_hints import SHORT_TRANSACTION
 
 
 @contextlib.asynccontextmanager

@@ -14,7 +14,7 @@ from sqlalchemy import select, text, true
 from waiting import BLOCKED, until
 
 from alkstore_core import ManualClock, StopToken, TxHandle
-from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
+from alkstore_core.support.transaction_hints import CURRENT_LEASE, LeaseId
 from alkstore_core.worker import Consumer
 from alkstore_postgres import PostgresStore
 from alkstore_postgres._ops import eviction

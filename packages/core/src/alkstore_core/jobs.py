@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, final
 
 from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core._runtime.timed_claim import claim_of
+from alkstore_core._runtime.claim import claim_of
 from alkstore_core._runtime.transaction import atomically
 from alkstore_core.errors import DatabaseError
 from alkstore_core.integers import check_duration, check_i64

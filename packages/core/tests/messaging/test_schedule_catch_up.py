@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from alkstore_core._policy.run_times import due_boundaries
+from alkstore_core._policy.interval import due_boundaries
 
 LAST = 9_223_372_036_854_775_807
 

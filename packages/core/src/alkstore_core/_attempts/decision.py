@@ -12,6 +12,7 @@ import logging
 import traceback
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from alkstore_core._attempts.deliberate import imposed_failure
 from alkstore_core._attempts.exceptions import Fail, Postponed, Retry, Snooze
 from alkstore_core._attempts.outcomes import ACKED, LOST, RELEASED, SETTLED, Ending, Outcome
 from alkstore_core._policy.backoff import MAX_BACKOFF_S, backoff_delay
@@ -28,6 +29,13 @@ if TYPE_CHECKING:
     from alkstore_core.values import Job
 
 TRACEBACK_CHARS: Final = 16_384
+
+# Findings show only the start of an error, so the risk comes early.
+_NOT_REPEATED: Final = (
+    "the database has lost commits of this job, and max_attempts=1 or at_most_once forbids "
+    "another run; a redrive runs it from the start and may repeat effects outside the database, "
+    "because it skips only the once blocks and checkpoints that the database still has"
+)
 
 _log = logging.getLogger(LOOP_LOGGER)
 
@@ -156,6 +164,11 @@ def _decide(
     except BaseException as fault:  # noqa: BLE001 - reading the error runs the application's code.
         invalid = TypeError(f"{type(error).__name__} cannot be taken: {storable_error(fault)}")
         return _raised(ending_of(job, invalid), invalid)
+
+
+def after_loss(job: Job, *, at_most_once: bool = False) -> Fail | Snooze:
+    """Return the exception that ends an attempt which relies on commits that were lost."""
+    return imposed_failure(_NOT_REPEATED) if at_most_once or job.max_attempts == 1 else Snooze(0)
 
 
 def describe(error: BaseException) -> Failure:

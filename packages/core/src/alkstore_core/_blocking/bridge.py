@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import warnings
 import weakref
@@ -9,17 +10,20 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
 from alkstore_core._blocking.async_advice import warn_if_on_loop
 from alkstore_core._blocking.calls import Call
-from alkstore_core._blocking.direct import direct_writer
 from alkstore_core._blocking.portal import Portal, attach, detach, exclusively
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._store.plain_jobs import encode_job
 from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.support.capabilities import writes_directly
+from alkstore_core.support.native_threads import is_patched
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.queues import Queue
     from alkstore_core.store import Store
+    from alkstore_core.support.capabilities import DirectWriter
     from alkstore_core.values import EnqueueOpts
 
 P = ParamSpec("P")
@@ -208,6 +212,23 @@ class _Pinned(Bridge):
                 "get a new one from a store in this process"
             )
         return self._bridge._reach()  # noqa: SLF001
+
+
+def direct_writer(runtime: Runtime) -> DirectWriter | None:
+    """Return the engine's direct writer if it has one that this thread may use now."""
+    engine = runtime.engine
+    writer = engine.direct_writer if writes_directly(engine) else None
+    if (
+        writer is not None
+        and runtime.allows_direct_writes
+        # A direct write does disk I/O in this thread. That must not block the store's event loop
+        # or, under gevent, all greenlets.
+        and asyncio._get_running_loop() is not runtime._home  # noqa: SLF001
+        and not is_patched()
+        and writer.available()
+    ):
+        return writer
+    return None
 
 
 def _lost(portal: Portal, store: Store) -> None:

@@ -7,18 +7,35 @@ import logging
 from typing import TYPE_CHECKING
 
 from alkstore_core._runtime.lifecycle import quietly
-from alkstore_core._runtime.timed_claim import claim_of
-from alkstore_core.spi import Claimed, Topic
+from alkstore_core.spi import Claim, Claimed, Topic
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Collection, Sequence
 
     from alkstore_core._runtime.lifecycle import Runtime
-    from alkstore_core.spi import Claim, Session, Share
+    from alkstore_core.spi import Session, Share
     from alkstore_core.values import Job
 
 _log = logging.getLogger(__name__)
+
+
+class TimedClaim(Claim):
+    """A claim that also records when it was made.
+
+    After a failover loses commits, a job can be claimed again with the same attempt number, and
+    only the time tells the two claims apart. The object still unpacks and compares as the pair (id,
+    attempt), so engines may ignore the time.
+    """
+
+    claimed_at: int | None = None
+
+
+def claim_of(job: Job) -> Claim:
+    """Return the claim under which an engine handed out `job`."""
+    claim = tuple.__new__(TimedClaim, (job.id, job.attempts))
+    claim.claimed_at = job.claimed_at
+    return claim
 
 
 async def claim(

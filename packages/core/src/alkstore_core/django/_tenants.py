@@ -24,9 +24,9 @@ from django.db.backends.signals import connection_created
 from django.db.models import Model
 
 from alkstore_core._attempts.deliberate import imposed_failure
-from alkstore_core._attempts.job_thread import JOB_THREAD
 from alkstore_core._store.joined import loop_is_running
 from alkstore_core.django._settings import tenant_attributes
+from alkstore_core.support.native_threads import JOB_THREAD
 from alkstore_core.support.urls import hiding_locals
 
 if TYPE_CHECKING:

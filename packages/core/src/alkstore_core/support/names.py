@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import functools
+import os
+import platform
 import re
+import uuid
 from typing import Any, Literal
 
 from alkstore_core.errors import InvalidName, ReservedName
@@ -71,6 +74,11 @@ def split_task_queue(queue: str) -> tuple[str, str | None]:
 def is_queue_of(task: str, queue: str) -> bool:
     """Return whether a stored queue name is `task` itself or has the form `task@QUEUE`."""
     return task in {queue, split_task_queue(queue)[0]}
+
+
+def own_id() -> str:
+    """Return a unique worker id, made of the host, the process id and random digits."""
+    return f"{platform.node()[:64]}:{os.getpid()}:{uuid.uuid4().hex[:8]}"
 
 
 def is_own_worker_id(worker_id: str) -> bool:

@@ -44,6 +44,11 @@ AROUND_CALL: Final[ContextVar[Callable[[], contextlib.AbstractContextManager[obj
 Frameworks use it to manage their per-thread database connections.
 """
 
+JOB_THREAD: Final[ContextVar[Callable[[Callable[[], None]], bool] | None]] = ContextVar(
+    "alkstore_job_thread", default=None
+)
+"""A function that queues a call in the job's own thread, or returns false if any thread will do."""
+
 HANDLER_THREAD: Final[ContextVar[int | None]] = ContextVar("alkstore_thread", default=None)
 """The id of the pool thread, or under gevent the greenlet, that runs a synchronous handler."""
 

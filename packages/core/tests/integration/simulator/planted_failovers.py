@@ -3,7 +3,7 @@
 # ruff: noqa: T201 - this is a command.
 import sys
 
-from alkstore_core._attempts.lost_commits import after_loss
+from alkstore_core._attempts.decision import after_loss
 from alkstore_core._store.basis import Basis
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
 

@@ -14,7 +14,7 @@ from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanE
 from psycopg.types.json import JsonDumper
 
 from alkstore_core import EnqueueOpts, JobState, NotSupported, copy_store, open_store, otel
-from alkstore_core._runtime.timed_claim import claim_of
+from alkstore_core._runtime.claim import claim_of
 from alkstore_core._store.records import Records, channel, new_id
 from alkstore_core.headers import REF_HEADER, encode_ref
 from alkstore_core.jobs import JobHandle

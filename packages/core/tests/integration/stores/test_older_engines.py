@@ -4,7 +4,7 @@ from attrs import evolve
 
 from alkstore_core import EnqueueOpts, Store, open_store
 from alkstore_core._policy.options import PLAIN
-from alkstore_core._runtime.timed_claim import claim_of
+from alkstore_core._runtime.claim import claim_of
 from alkstore_core.spi import (
     CLAIM_BYTES,
     Claim,

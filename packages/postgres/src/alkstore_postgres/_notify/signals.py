@@ -11,10 +11,9 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core.errors import Closed, DatabaseError, NotSupported
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Fired, Topic
-from alkstore_core.support.capabilities import MayPoll
+from alkstore_core.support.capabilities import MayPoll, PeerSignals
 from alkstore_core.support.names import RESERVED_PREFIX
 from alkstore_core.support.outages import Outages
-from alkstore_core.support.peers import PeerSignals
 from alkstore_postgres._notify.channels import channel_of
 from alkstore_postgres._notify.cooldown import Cooldown
 from alkstore_postgres._notify.listener import NO_CHANNELS, Listener, StarvedError
@@ -27,7 +26,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.hub import HubSubscription
     from alkstore_core.spi import Subscription
-    from alkstore_core.support.peers import Peer
+    from alkstore_core.support.capabilities import Peer
     from alkstore_postgres._notify.catch_up import CatchUp
     from alkstore_postgres._notify.polling import Seen
     from alkstore_postgres._notify.probe import Borrow

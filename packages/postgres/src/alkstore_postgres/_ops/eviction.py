@@ -30,7 +30,7 @@ from alkstore_postgres._ops.streams import advisory_locks, pg_locks
 
 if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
-    from alkstore_core.support.current_lease import LeaseId
+    from alkstore_core.support.transaction_hints import LeaseId
 
 _log = logging.getLogger(__name__)
 

@@ -10,7 +10,7 @@ from alkstore_core.sql.dialect import NOW, later, upsert
 from alkstore_core.sql.expressions import ONE
 from alkstore_core.sql.ops import locks as core
 from alkstore_core.sql.tables import locks, sequences
-from alkstore_core.support.current_lease import LeaseId
+from alkstore_core.support.transaction_hints import LeaseId
 from alkstore_postgres._ops.eviction import evict
 from alkstore_postgres._ops.expressions import materialized
 from alkstore_postgres._ops.time_limits import ONE_IN_TIME

@@ -12,8 +12,8 @@ from alkstore_core._store.joined import JoinedStore
 from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.errors import DatabaseError
 from alkstore_core.store import Store
+from alkstore_core.support.capabilities import RecordsAccess
 from alkstore_core.support.failed_writes import not_written
-from alkstore_core.support.records_access import RecordsAccess
 from alkstore_core.tasks._stores import destination, stores
 
 if TYPE_CHECKING:

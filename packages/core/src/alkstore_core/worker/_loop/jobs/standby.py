@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._process.timers import Retrier
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import Closed
-from alkstore_core.support.peers import PeerSignals
+from alkstore_core.support.capabilities import PeerSignals
 from alkstore_core.worker._loop.jobs.rotation import HELLO_S, Kind, Message, Rotation
 
 if TYPE_CHECKING:

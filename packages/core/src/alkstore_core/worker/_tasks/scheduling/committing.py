@@ -10,7 +10,7 @@ from alkstore_core._job_records.schedule_runs import save_runs
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._state import keys
 from alkstore_core._store.records import new_id, record
-from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
+from alkstore_core.support.transaction_hints import CURRENT_LEASE, LeaseId
 from alkstore_core.tasks._enqueuing.producer import write_many
 from alkstore_core.tasks._schedules.control import replace
 

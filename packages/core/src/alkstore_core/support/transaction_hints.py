@@ -1,9 +1,25 @@
-"""Tells an engine that a transaction is one of alkstore's own."""
+"""The context variables that tell an engine about the transaction that is beginning."""
 
 from __future__ import annotations
 
 from contextvars import ContextVar
-from typing import Final
+from typing import Final, NamedTuple
+
+
+class LeaseId(NamedTuple):
+    """Identifies one lease of a named lock."""
+
+    name: str
+    owner: str
+    token: int
+
+
+CURRENT_LEASE: Final[ContextVar[LeaseId | None]] = ContextVar("alkstore_lease", default=None)
+"""The lock lease that the current task works under. The scheduler and stream consumers set it.
+
+An engine may abort a transaction that began under a lease once that lease has expired, so that a
+frozen holder cannot block its successor.
+"""
 
 SHORT_TRANSACTION: Final[ContextVar[bool]] = ContextVar("alkstore_short_transaction", default=False)
 """True while a transaction begins that runs no application code, and so ends as soon as a call.
