@@ -6,15 +6,9 @@ conventions do not define use the prefix `messaging.alkstore`.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
-
-from opentelemetry import metrics, trace
+from typing import Final, NamedTuple
 
 from alkstore_core.support.names import outbox_behind
-
-if TYPE_CHECKING:
-    from opentelemetry.metrics import Meter, MeterProvider
-    from opentelemetry.trace import Tracer, TracerProvider
 
 SYSTEM: Final = "messaging.system"
 DESTINATION: Final = "messaging.destination.name"
@@ -63,16 +57,6 @@ def without_type(attributes: dict[str, str | int]) -> dict[str, str | int]:
     The result is a copy, because the SDK may keep the dictionary that it is given.
     """
     return {key: value for key, value in attributes.items() if key != OPERATION_TYPE}
-
-
-def tracer_of(provider: TracerProvider | None) -> Tracer:
-    """The tracer of a provider, or of the global one."""
-    return trace.get_tracer(SCOPE, tracer_provider=provider)
-
-
-def meter_of(provider: MeterProvider | None) -> Meter:
-    """The meter of a provider, or of the global one."""
-    return metrics.get_meter(SCOPE, meter_provider=provider)
 
 
 def error_type(error: BaseException) -> str:

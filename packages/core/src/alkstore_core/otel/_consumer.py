@@ -7,7 +7,7 @@ import time
 from typing import TYPE_CHECKING
 
 from opentelemetry import context as contexts
-from opentelemetry import trace
+from opentelemetry import metrics, trace
 from opentelemetry.context import Context
 from opentelemetry.trace import Link, SpanKind, Status, StatusCode
 
@@ -20,12 +20,11 @@ from alkstore_core.otel._attributes import (
     ERROR,
     MESSAGE,
     OUTCOME,
+    SCOPE,
     SHARD,
     Destination,
     error_type,
-    meter_of,
     queue_or_outbox,
-    tracer_of,
     without_type,
 )
 from alkstore_core.otel._error_guard import Guard, error_text
@@ -106,8 +105,8 @@ class _Processing:
         *,
         link_only: bool,
     ) -> None:
-        meter = meter_of(meter_provider)
-        self._tracer = tracer_of(tracer_provider)
+        meter = metrics.get_meter(SCOPE, meter_provider=meter_provider)
+        self._tracer = trace.get_tracer(SCOPE, tracer_provider=tracer_provider)
         self._duration = meter.create_histogram(
             "messaging.process.duration",
             unit="s",

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import attrs
 from opentelemetry import context as contexts
-from opentelemetry import trace
+from opentelemetry import metrics, trace
 from opentelemetry.trace import Link, SpanKind, Status, StatusCode
 
 from alkstore_core.headers import decode_headers
@@ -18,12 +18,11 @@ from alkstore_core.otel._attributes import (
     COUNT,
     ERROR,
     MESSAGE,
+    SCOPE,
     SHARD,
     Destination,
     error_type,
-    meter_of,
     queue_or_outbox,
-    tracer_of,
     without_type,
 )
 from alkstore_core.otel._error_guard import Guard, error_text
@@ -103,9 +102,9 @@ class _Producer:
         shard: str | None,
     ) -> None:
         self._shard = {} if shard is None else {SHARD: shard}
-        meter = meter_of(meter_provider)
+        meter = metrics.get_meter(SCOPE, meter_provider=meter_provider)
         self.guard = Guard()
-        self._tracer = tracer_of(tracer_provider)
+        self._tracer = trace.get_tracer(SCOPE, tracer_provider=tracer_provider)
         self._duration = meter.create_histogram(
             "messaging.client.operation.duration",
             unit="s",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Final
 
 from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
@@ -87,18 +88,9 @@ def with_shard(families: list[Metric], shard: str | None) -> list[Metric]:
 
 def render(families: Iterable[Metric]) -> str:
     """Return metrics in the text format, which allows each name only once."""
-    return generate_latest(_Merged(families)).decode()
-
-
-class _Merged:
-    """A registry for `generate_latest` that joins the samples of metrics with the same name."""
-
-    def __init__(self, families: Iterable[Metric]) -> None:
-        self._families: dict[str, Metric] = {}
-        for family in families:
-            empty = Metric(family.name, family.documentation, family.type)
-            self._families.setdefault(family.name, empty).samples += family.samples
-
-    def collect(self) -> Iterable[Metric]:
-        """Return the metrics."""
-        return self._families.values()
+    merged: dict[str, Metric] = {}
+    for family in families:
+        empty = Metric(family.name, family.documentation, family.type)
+        merged.setdefault(family.name, empty).samples += family.samples
+    registry: Any = SimpleNamespace(collect=merged.values)
+    return generate_latest(registry).decode()
