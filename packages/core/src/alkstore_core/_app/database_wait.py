@@ -62,7 +62,7 @@ async def when_available(open_: Callable[[], Awaitable[T]], seconds: float) -> T
     outage = OutageLog(Outages(), _log, event("database.waiting"), text)
 
     def report(error: DatabaseError) -> None:
-        if (left := deadline - time.monotonic()) <= 0 or not is_unavailable(error):
+        if (left := deadline - time.monotonic()) <= 0 or not unavailability(error):
             raise error
         outage(error, math.ceil(left))
 
@@ -70,11 +70,6 @@ async def when_available(open_: Callable[[], Awaitable[T]], seconds: float) -> T
     opened = await retrier.call(open_)
     outage.recovered()
     return opened
-
-
-def is_unavailable(error: BaseException) -> bool:
-    """Return whether an error is known to mean that the database is down or busy."""
-    return bool(unavailability(error))
 
 
 async def close_soon(store: Store) -> None:

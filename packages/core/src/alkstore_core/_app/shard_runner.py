@@ -7,13 +7,14 @@ import logging
 import time
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._app.database_wait import close_soon, is_unavailable
+from alkstore_core._app.database_wait import close_soon
 from alkstore_core._app.selection import name_list
 from alkstore_core._process.shutdown import cancelled_at
 from alkstore_core._process.timers import Retrier
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.stop import StopToken
+from alkstore_core.support.availability import unavailability
 from alkstore_core.support.logs import enable_loggers, event
 from alkstore_core.support.outages import OutageLog, Outages, outages_of
 from alkstore_core.support.shards import MAIN, in_shard
@@ -94,7 +95,7 @@ class ShardRunner(Runner):
 
         def report(error: DatabaseError) -> None:
             nonlocal failed
-            is_down, failed = is_unavailable(error), True
+            is_down, failed = unavailability(error), True
             if self._wait is not None and (not is_down or time.monotonic() - began >= self._wait):
                 raise error
             outage(error, level=logging.WARNING if is_down else logging.ERROR)

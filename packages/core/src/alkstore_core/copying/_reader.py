@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+from collections import deque
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from attrs import frozen
@@ -35,8 +36,7 @@ class Rows:
         self._kind = kind
         self._batch = self._limit = batch
         self._after = after
-        self._page: list[Record] = []
-        self._next = 0
+        self._unread: deque[Record] = deque()
 
     async def page(self) -> list[Record]:
         """Return the next page of rows, or an empty list at the end.
@@ -58,13 +58,9 @@ class Rows:
 
     async def next(self) -> Record | None:
         """Return the next row, or `None` at the end."""
-        if self._next == len(self._page):
-            self._page = await self.page()
-            self._next = 0
-            if not self._page:
-                return None
-        self._next += 1
-        return self._page[self._next - 1]
+        if not self._unread:
+            self._unread.extend(await self.page())
+        return self._unread.popleft() if self._unread else None
 
     def _check_ascending(self, page: list[Record]) -> None:
         before = 0 if self._after is None else number_of(self._after)

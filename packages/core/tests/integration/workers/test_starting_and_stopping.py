@@ -19,8 +19,9 @@ from sqlalchemy import make_url
 from task_rig import running
 
 from alkstore_core import DatabaseError, StopToken, open_store
-from alkstore_core._app.database_wait import VARIABLE, is_unavailable
+from alkstore_core._app.database_wait import VARIABLE
 from alkstore_core._process import os_signals
+from alkstore_core.support.availability import unavailability
 from alkstore_core.worker import App
 
 COMMAND = [str(Path(sys.executable).with_name("alkstore")), "worker", "jobs:app"]
@@ -309,13 +310,13 @@ async def test_a_wrong_url_fails_at_once(postgres_url, tmp_path, caplog, wrong):
     ],
 )
 def test_start_up_waits_for_outages_but_not_for_permanent_errors(cause, waits):
-    """A starting worker uses `is_unavailable` to decide whether to wait for its database after a
+    """A starting worker uses `unavailability` to decide whether to wait for its database after a
     connection error. The function returns true for temporary errors, such as a timeout. It returns
     false for permanent ones, such as a wrong password.
     """
     error = DatabaseError("cannot use the database")
     error.__cause__ = cause
-    assert is_unavailable(error) is waits
+    assert bool(unavailability(error)) is waits
 
 
 @pytest.mark.parametrize("value", ["soon", "-1", "nan", "inf"])
