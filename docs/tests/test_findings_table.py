@@ -4,7 +4,7 @@ import ast
 import re
 from collections import defaultdict
 
-from alkstore_core._display.findings import FINDING_LABELS
+from alkstore_core.fleet._findings import FINDING_LABELS
 from wheelhouse import ROOT
 
 PAGE = ROOT / "docs/reference/findings.md"

@@ -5,14 +5,12 @@ documented code.
 import pytest
 
 from alkstore_core import DatabaseError
-from alkstore_core.cli._commands.doctor_checks import Bounds, examine
-
-BOUNDS = Bounds(max_age=1, max_lag=1)
+from alkstore_core.cli._commands.doctor_checks import examine
 
 
 async def found(store):
     """Run the doctor's checks and return the severity of each result by its code."""
-    return {result.code: result.severity async for result in examine(store, BOUNDS)}
+    return {result.code: result.severity async for result in examine(store, max_age=1, max_lag=1)}
 
 
 async def refuse(*_, **__):

@@ -12,11 +12,11 @@ from alkstore_core.cli._params import (
     OFFSET,
     Cutoff,
     Duration,
-    Header,
     Integer,
     Moment,
     PastMoment,
     Seconds,
+    parse_header,
     typed_payload,
 )
 
@@ -129,6 +129,6 @@ def test_a_header_is_split_at_the_first_equals_sign():
     """A job header on the command line is split into name and value at its first `=`, so
     `trace=a=b` has the value `a=b`. A header that contains no `=` is rejected.
     """
-    assert ("trace", "a=b") == Header().convert("trace=a=b", None, None)
+    assert ("trace", "a=b") == parse_header("trace=a=b")
     with pytest.raises(click.BadParameter, match="name=value"):
-        Header().convert("trace", None, None)
+        parse_header("trace")

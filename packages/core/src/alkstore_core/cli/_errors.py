@@ -96,7 +96,9 @@ def status_of(call: Callable[[], object]) -> int:
         return INTERRUPTED
     except AlkstoreError as error:
         _report(f"Error: {error}")
-        return _status_of_error(error)
+        if isinstance(error, (DatabaseError, Closed)):
+            return DATABASE
+        return USAGE if isinstance(error, INPUT_ERRORS) else REFUSED
     # Click returns the status after `ctx.exit()`, and otherwise the command's return value.
     return result if isinstance(result, int) else OK
 
@@ -111,9 +113,3 @@ def _report(error: str) -> None:
     """Print an error without the middle of a very long line, such as one that quotes a document."""
     # Mask first: a URL that has lost its `@` would show its password.
     say(re.sub(r"(?m)^(.{300}).{1400,}(.{300})$", r"\1 ... \2", safe(error)))
-
-
-def _status_of_error(error: AlkstoreError) -> int:
-    if isinstance(error, (DatabaseError, Closed)):
-        return DATABASE
-    return USAGE if isinstance(error, INPUT_ERRORS) else REFUSED

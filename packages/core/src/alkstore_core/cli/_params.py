@@ -16,6 +16,7 @@ from click.core import ParameterSource
 from alkstore_core import CodecError
 from alkstore_core.cli._input import parse_json
 from alkstore_core.cli._target import TARGET, choose
+from alkstore_core.integers import I64_MAX
 from alkstore_core.support.durations import parse_duration, whole_seconds
 from alkstore_core.support.platforms import EXAMPLE_JSON
 from alkstore_core.support.quoting import quoted
@@ -26,16 +27,14 @@ if TYPE_CHECKING:
 
     FloatParam = click.ParamType[float]
     IntParam = click.ParamType[int]
-    PairParam = click.ParamType[tuple[str, str]]
     CutoffParam = click.ParamType["Cutoff"]
 else:
     # `ParamType` is not generic before click 8.4.
-    FloatParam = IntParam = PairParam = CutoffParam = click.ParamType
+    FloatParam = IntParam = CutoffParam = click.ParamType
 
 F = TypeVar("F", bound="Callable[..., Any]")
 T = TypeVar("T")
 
-I64_MAX: Final = 2**63 - 1
 _TYPED: Final = "alkstore_core.cli.typed"
 JOB_IDS: Final = "alkstore_core.cli.job_ids"
 """The key in `Context.meta` under which `job_id` collects the ids on the command line."""
@@ -189,21 +188,12 @@ class PastMoment(CutoffParam):
         )
 
 
-class Header(PairParam):
-    """A header written as `name=value`."""
-
-    name = "header"
-
-    def convert(
-        self, value: Any, param: click.Parameter | None, ctx: click.Context | None
-    ) -> tuple[str, str]:
-        """Return the name and the value."""
-        if isinstance(value, tuple):
-            return value
-        name, equals, text = str(value).partition("=")
-        if not equals:
-            self.fail(f"{value!r} is not a header; use name=value", param, ctx)
-        return name, text
+def parse_header(text: str) -> tuple[str, str]:
+    """Split `name=value`."""
+    name, equals, value = text.partition("=")
+    if not equals:
+        raise click.BadParameter(f"{text!r} is not a header; use name=value")
+    return name, value
 
 
 def url_option(command: F) -> F:
@@ -288,7 +278,7 @@ yes_option: Final = click.option("--yes", is_flag=True, help="Do not ask for con
 header_option: Final = click.option(
     "headers",
     "--header",
-    type=Header(),
+    type=parse_header,
     multiple=True,
     callback=_once_each,
     metavar="NAME=VALUE",

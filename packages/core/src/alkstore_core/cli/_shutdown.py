@@ -12,7 +12,7 @@ from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
     import signal
-    from collections.abc import Callable, Coroutine, Generator
+    from collections.abc import Callable, Coroutine
 
 WAKE_S: Final = 0.5
 
@@ -37,8 +37,7 @@ def run_until_stopped(work: Callable[[StopToken], Coroutine[Any, Any, None]]) ->
         requests.wait_for_duplicate()
 
 
-@contextlib.contextmanager
-def interrupted_at_once() -> Generator[None]:
+def interrupted_at_once() -> contextlib.AbstractContextManager[None]:
     """Make Ctrl-C and SIGTERM raise `KeyboardInterrupt` immediately during the block.
 
     asyncio's Ctrl-C handler only cancels a task, which has no effect while the loop is blocked on
@@ -48,8 +47,7 @@ def interrupted_at_once() -> Generator[None]:
     def interrupt(_: signal.Signals) -> None:
         raise KeyboardInterrupt
 
-    with on_signals(interrupt):
-        yield
+    return on_signals(interrupt)
 
 
 def _keep_waking() -> None:
@@ -66,7 +64,6 @@ async def _race(work: Coroutine[Any, Any, None], stop: StopToken) -> None:
     stopped = as_future(stop.wait())
     await asyncio.wait((working, stopped), return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()
-    if not working.done():
-        working.cancel()
+    working.cancel()
     with contextlib.suppress(asyncio.CancelledError):
         await working

@@ -1,11 +1,17 @@
-"""Set up a worker's logging without overriding or duplicating the application's handlers."""
+"""Set up a worker's logging and the buffering of its output.
+
+The application's log handlers are neither overridden nor duplicated.
+"""
 
 from __future__ import annotations
 
+import contextlib
+import io
 import logging
 import sys
 from typing import TYPE_CHECKING
 
+from alkstore_core.cli._errors import NotWritten
 from alkstore_core.cli._render.escaping import EscapingFormatter
 from alkstore_core.support.logs import enable_loggers, handlers_of, is_own
 from alkstore_core.tasks._running.log_fields import JobLogFilter, job_log_fields
@@ -58,3 +64,42 @@ def _drops_replay(handler: logging.Handler, record: logging.LogRecord) -> bool:
     """Return whether the application hides a replayed record, which we then must not print."""
     filters = (each for each in handler.filters if isinstance(each, JobLogFilter))
     return not all(each.filter(record) for each in filters)
+
+
+def buffer_by_line() -> None:
+    """Line-buffer the standard streams, even files and pipes, because a kill loses the buffer."""
+    # The application's replacement for `sys.stdout` may forward to the original, so that is first.
+    for stream in (sys.__stdout__, sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper) and not (
+            stream.line_buffering or stream.write_through
+        ):
+            _defer_errors(stream)
+        if reconfigure := getattr(stream, "reconfigure", None):
+            with contextlib.suppress(OSError, ValueError):  # It is closed or detached.
+                reconfigure(line_buffering=True)
+
+
+def _defer_errors(stream: io.TextIOWrapper) -> None:
+    """Raise a write error only when a block-buffered stream would: once for each full buffer.
+
+    Otherwise a closed pipe would fail every job that prints a line. A job that prints a whole
+    report still fails, so that it is not acknowledged without its output.
+    """
+    write, unwritten = stream.write, 0
+
+    def write_quietly(text: str, /) -> int:
+        nonlocal unwritten
+        # Only the write that ends a line can fail, so count the bytes of the others too.
+        unwritten += len(bytes(text, stream.encoding, "replace"))
+        try:
+            write(text)
+        except (OSError, NotWritten):
+            if unwritten >= io.DEFAULT_BUFFER_SIZE:
+                unwritten = 0
+                raise
+        else:
+            if "\n" in text or "\r" in text:
+                unwritten = 0
+        return len(text)
+
+    stream.write = write_quietly  # type: ignore[method-assign]

@@ -20,8 +20,7 @@ from alkstore_core._state.status import TASK_STATES, read_status
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._actions.cancelling import BatchResult, cancel_job, cancel_waiting
-from alkstore_core.fleet._actions.dead_messages import count_messages
-from alkstore_core.fleet._actions.deleting import delete_dead, delete_finished
+from alkstore_core.fleet._actions.deleting import count_messages, delete_dead, delete_finished
 from alkstore_core.fleet._actions.rerun import Reruns
 from alkstore_core.fleet._actions.targets import BATCH, Bound, Target, candidates, descendants
 from alkstore_core.fleet._actions.targets import Action as Action  # noqa: PLC0414 - used through this module

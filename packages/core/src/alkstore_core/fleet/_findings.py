@@ -20,6 +20,43 @@ IF_IT_HANGS: Final = (
     "cancel it only to give up its work"
 )
 
+FINDING_LABELS: Final = {
+    "branch.failed": "branch failed",
+    "consumer.ahead": "past the end",
+    "consumer.failing": "failing",
+    "consumer.offline": "not running",
+    "consumer.paused": "paused",
+    "consumer.stopped": "stopped",
+    "consumer.stuck": "may hang",
+    "diagnose": "check failed",
+    "job.orphaned": "worker lost",
+    "job.slow": "may hang",
+    "job.snoozing": "snoozing",
+    "job.unread": "unread messages",
+    "job.unsaved": "not saved",
+    "overview": "check failed",
+    "queue.blocked": "blocked",
+    "queue.dead": "dead",
+    "queue.dying": "jobs keep dying",
+    "queue.expired": "expired",
+    "queue.failing": "failed attempts",
+    "queue.held": "held",
+    "queue.lapsed": "claim expired",
+    "queue.paused": "paused",
+    "queue.retrying": "retrying",
+    "queue.unserved": "no worker",
+    "queue.waiting": "not starting",
+    "schedule.blocked": "skipping runs",
+    "schedule.failing": "runs die",
+    "schedule.late": "overdue",
+    "schedule.paused": "paused",
+    "schedule.undeclared": "unknown task",
+    "stream.lag": "behind",
+    "stream.trimmed": "events trimmed",
+    "worker.failing": "failing",
+}
+"""The status page's words for each code. An engine adds its own codes, which have no label."""
+
 _FAULTS: Final = ("queue.dead", "queue.unserved", "queue.failing")
 """The codes that are about failed or stuck work even as information."""
 
@@ -145,6 +182,7 @@ def _merged(group: list[FleetFinding]) -> FleetFinding:
     )
 
 
-def operand(name: str) -> str:
-    """Quote a name for the shell, adding `--` if it looks like an option."""
-    return f"-- {shlex.quote(name)}" if name.startswith("-") else shlex.quote(name)
+def operand(*names: str) -> str:
+    """Quote names for the shell, adding `--` if one looks like an option."""
+    dashes = "-- " if any(name.startswith("-") for name in names) else ""
+    return dashes + shlex.join(names)

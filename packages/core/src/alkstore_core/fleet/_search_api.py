@@ -16,7 +16,7 @@ from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess, stored_ref
-from alkstore_core.fleet._actions.dead_messages import messages_note
+from alkstore_core.fleet._actions.deleting import messages_note
 from alkstore_core.fleet._actions.rerun import Reruns
 from alkstore_core.fleet._bulk import LIVE, Action, BulkResult, Plan
 from alkstore_core.fleet._filter import JobFilter

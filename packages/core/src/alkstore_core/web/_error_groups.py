@@ -15,7 +15,7 @@ from attrs import frozen
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.raised import raised_pages
 from alkstore_core._store.records import Records
-from alkstore_core.fleet._dead_errors import dead_errors
+from alkstore_core.fleet._checks.latest_deaths import dead_errors
 from alkstore_core.fleet._details.shared_queues import tasks_of_dead
 from alkstore_core.support.names import outbox_behind
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
+from datetime import datetime
 from typing import TYPE_CHECKING, Final, Literal
 from urllib.parse import parse_qs
 
@@ -10,9 +12,12 @@ from attrs import frozen
 from starlette.exceptions import HTTPException
 from starlette.requests import ClientDisconnect
 
-from alkstore_core._display.states import QUEUE_FILTERS
+from alkstore_core._display.states import QUEUE_FILTERS, SYNONYMS
 from alkstore_core._state.selection import Selection, select
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.fleet import JobFilter
 from alkstore_core.integers import I64_MAX
+from alkstore_core.support.times import parse_typed_time
 from alkstore_core.web._filters import kind_and_name, url
 
 if TYPE_CHECKING:
@@ -26,6 +31,7 @@ Form = dict[str, list[str]]
 
 FORM_LIMIT: Final = 64 * 1024
 MAX_FIELDS: Final = 1_000
+_FILTERS: Final = ("task", "queue", "state", "arg", "header", "text", "since", "until", "ref")
 
 
 @frozen(kw_only=True)
@@ -72,6 +78,13 @@ def asked_source(store: Store, query: QueryParams) -> Source:
     if outbox is not None and queue is None:
         return Source(kind="outbox", name=outbox, jobs=store.outbox(outbox).backing)
     raise HTTPException(400, "The URL must name one queue or one outbox.")
+
+
+def asked_name(request: Request, kind: str) -> str:
+    """Return the name of the stream or consumer in a URL."""
+    if (name := request.query_params.get(kind)) is None:
+        raise HTTPException(400, f"The URL must name a {kind}.")
+    return name
 
 
 def stored_source(store: Store, stored: str) -> Source:
@@ -143,3 +156,33 @@ def field(fields: Form, name: str) -> str | None:
     if len(values) > 1:
         raise HTTPException(400, f"The form contains {name!r} more than once.")
     return values[0] if values else None
+
+
+def asked_fields(query: QueryParams) -> Form:
+    """Return the filters that a URL sets, with the page's own word for each state."""
+    fields = {name: given for name in _FILTERS if (given := [*filter(None, query.getlist(name))])}
+    if "state" in fields:
+        words = (word.strip().lower() for each in fields["state"] for word in each.split(","))
+        fields["state"] = [",".join(SYNONYMS.get(word, word) for word in words)]
+    return fields
+
+
+def absolute_time(text: str) -> float | None:
+    """Return `since` or `until` in Unix seconds, or `None` if it is a duration or invalid."""
+    with contextlib.suppress(ValueError):
+        at = parse_typed_time(text)
+        return at.timestamp() if isinstance(at, datetime) else at
+    return None
+
+
+def job_filter(fields: Form) -> JobFilter:
+    """Parse the result of `asked_fields`."""
+    single = ("task", "queue", "text", "since", "until", "ref")
+    if repeated := [name for name in single if fields.get(name, [])[1:]]:
+        raise InvalidArgument(f"{repeated[0]} is given more than once; clear all but one")
+    return JobFilter.parse(
+        state=fields.get("state", ()),
+        arguments=fields.get("arg", ()),
+        headers=fields.get("header", ()),
+        **{name: field(fields, name) for name in single},
+    )

@@ -12,13 +12,13 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from alkstore_core import __version__
-from alkstore_core._display.findings import FINDING_LABELS
 from alkstore_core._display.formatting import attempts, frame_text, percent, run_time, since
 from alkstore_core._display.job_logs import UNFINISHED, numbered
 from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core._job_records.ids import new_id
 from alkstore_core._state.celery_messages import needs_canvas_note
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
+from alkstore_core.fleet._findings import FINDING_LABELS
 from alkstore_core.fleet._logs import current_line
 from alkstore_core.fleet._reasons import due_time, shown_state
 from alkstore_core.web import _filters as shown
@@ -86,13 +86,12 @@ class Pages:
 
         With a `visit`, `context` must include the store's time as `now`.
         """
-        inside = visit is not None
         text = (
             _environment()
             .get_template(template)
             .render(
                 refresh=REFRESH_S,
-                inside=inside,
+                inside=visit is not None,
                 leavable=visit is not None and bool(visit.session) and not self._access.open_to_all,
                 form_token=visit.form_token if visit is not None else "",
                 admin_url=visit.admin_url if visit is not None else None,

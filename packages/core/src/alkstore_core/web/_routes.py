@@ -28,7 +28,6 @@ from alkstore_core.web._views.progress import AlreadySent, show_progress
 from alkstore_core.web._views.schedules import SchedulePages
 from alkstore_core.web._views.search import SearchPages
 from alkstore_core.web._views.store import StorePages
-from alkstore_core.web._views.tasks import TaskPages
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine, Mapping
@@ -74,7 +73,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
 
     routes = [
         get("/", seen.overview),
-        get("/tasks", TaskPages(store, pages, access).tasks),
+        get("/tasks", seen.tasks),
         get("/schedules", schedules.schedules),
         get("/workers", seen.workers),
         get("/retries", failures.retries),
@@ -96,7 +95,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
     if actions:
         doing = Actions(store, pages, access)
         controls = Controls(store, pages, access)
-        conversations = Conversations(store, access, jobs)
+        conversations = Conversations(store, pages, access)
         groups = GroupPages(store, pages, access)
         routes += [
             post("/redrive", doing.redrive),

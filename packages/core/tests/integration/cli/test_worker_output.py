@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from alkstore_core import App, StopToken
-from alkstore_core.cli._line_buffering import buffer_by_line
+from alkstore_core.cli._worker_logging import buffer_by_line
 from alkstore_core.support.logs import LOOP_LOGGER
 from alkstore_core.worker import Worker
 

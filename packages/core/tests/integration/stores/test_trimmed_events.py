@@ -10,7 +10,7 @@ from waiting import until
 
 from alkstore_core import App
 from alkstore_core._store.joined import JoinedStore
-from alkstore_core.cli._commands.doctor_checks import Bounds, _check_work
+from alkstore_core.cli._commands.doctor_checks import _check_work
 
 
 async def publish_with_gaps(store):
@@ -24,7 +24,7 @@ async def publish_with_gaps(store):
 
 async def findings(store):
     """Return what `doctor` says about trimmed events."""
-    results = await _check_work(store, Bounds(max_age=300, max_lag=1000))
+    results = await _check_work(store, max_age=300, max_lag=1000)
     return [each.message for each in results if each.code == "stream.trimmed"]
 
 

@@ -7,8 +7,8 @@ from unittest import mock
 import pytest
 
 from alkstore_core import App, Finding, InvalidArgument, Store, current_job
-from alkstore_core._blocking.direct import direct_writer
-from alkstore_core.cli._commands.doctor_checks import Bounds, examine
+from alkstore_core._blocking.bridge import direct_writer
+from alkstore_core.cli._commands.doctor_checks import examine
 from alkstore_core.sql import SqlStore
 from alkstore_core.sync import SyncStore
 from alkstore_mem import MemStore
@@ -178,5 +178,5 @@ async def test_doctor_shows_the_advisories_of_a_wrapped_store(path, monkeypatch)
     risk = Finding(code="sqlite.risk", severity="warning", message="upgrade SQLite")
     monkeypatch.setattr(SqliteStore, "advisories", lambda _: [risk])
     async with ForwardingStore(path) as store:
-        codes = [result.code async for result in examine(store, Bounds(max_age=1, max_lag=1))]
+        codes = [result.code async for result in examine(store, max_age=1, max_lag=1)]
     assert risk.code in codes

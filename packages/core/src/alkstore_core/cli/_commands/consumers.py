@@ -14,12 +14,12 @@ from alkstore_core.cli._params import OFFSET, PastMoment, json_option, url_optio
 from alkstore_core.cli._prompts import ask, mention_absence
 from alkstore_core.cli._render.escaping import indented, shown
 from alkstore_core.cli._render.numbers import age, count, some, until
-from alkstore_core.cli._render.output import emit, show
+from alkstore_core.cli._render.output import emit, report, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import suggested
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._actions import stream_plans as plans
-from alkstore_core.fleet._checks.streams import operands
+from alkstore_core.fleet._findings import operand
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Sequence
@@ -147,7 +147,7 @@ async def move(
             stream, consumer, plan.offset, previous=plan.previous
         )
         if (await plans.find_consumer(store, stream, consumer)).paused_at is not None:
-            say(f"it is still paused: {suggested(f'stream resume {operands(stream, consumer)}')}")
+            say(f"it is still paused: {suggested(f'stream resume {operand(stream, consumer)}')}")
     text = f"is at offset {done.offset}, and will {plans.move_effect(done)}"
     _report(stream, consumer, text, attrs.asdict(done), as_json=as_json)
 
@@ -207,13 +207,11 @@ def _print_failure(consumer: ConsumerDetails, now: int) -> None:
             f"{failure.offset}, after {some(failure.attempts, 'attempt')} in "
             f"{age(max(now - failure.since, 0))}:"
         )
-        command = f"stream skip {operands(consumer.stream, consumer.name)} {failure.offset}"
+        command = f"stream skip {operand(consumer.stream, consumer.name)} {failure.offset}"
         click.echo(f"\n{shown(heading)}\n{indented(failure.traceback.rstrip())}")
         click.echo(f"To skip it: {shown(suggested(command))}")
 
 
 def _report(stream: str, name: str, text: str, fields: dict[str, Any], *, as_json: bool) -> None:
-    if as_json:
-        emit({"stream": stream, "consumer": name, **fields})
-    else:
-        click.echo(shown(f"consumer {name!r} of stream {stream!r} {text}"))
+    line = shown(f"consumer {name!r} of stream {stream!r} {text}")
+    report(line, {"stream": stream, "consumer": name, **fields}, as_json=as_json)

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import os
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 import attrs
 import click
@@ -31,7 +31,7 @@ from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.copying._checks import KINDS, check_two_files
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Generator
+    from collections.abc import Callable, Generator
 
     from rich.progress import TaskID
 
@@ -91,22 +91,18 @@ async def _copy(source: str, target: str, map_file: Path | None, batch: int) -> 
         with atomic_file(map_file, (source, target)) as file:
             async with opened(source) as old, opened(target, create=True) as new:
                 with _progress() as on_progress:
-                    report = await _hinting(
-                        copy_store(old, new, map_to=file, progress=on_progress, batch=batch)
-                    )
+                    try:
+                        report = await copy_store(
+                            old, new, map_to=file, progress=on_progress, batch=batch
+                        )
+                    except (asyncio.CancelledError, Closed, DatabaseError, NotWritten):
+                        say("the copy is incomplete; run the same command again to resume it")
+                        raise
     except NotWritten:
         if report is not None:
             say("the copy is complete, but its map is not; run the same command again")
         raise
     return report
-
-
-async def _hinting(copying: Coroutine[Any, Any, CopyReport]) -> CopyReport:
-    try:
-        return await copying
-    except (asyncio.CancelledError, Closed, DatabaseError, NotWritten):
-        say("the copy is incomplete; run the same command again to resume it")
-        raise
 
 
 @contextlib.contextmanager

@@ -31,7 +31,7 @@ from alkstore_core.cli._render.numbers import iso_time, some
 from alkstore_core.cli._render.output import report
 from alkstore_core.cli._render.progress import apply_with_progress
 from alkstore_core.fleet import Fleet, JobFilter
-from alkstore_core.fleet._actions.dead_messages import count_purged_messages, messages_note
+from alkstore_core.fleet._actions.deleting import count_purged_messages, messages_note
 from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.integers import I64_MAX

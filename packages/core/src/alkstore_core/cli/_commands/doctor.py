@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from alkstore_core import DatabaseError, __version__
-from alkstore_core.cli._commands.doctor_checks import Bounds, Result, examine
+from alkstore_core.cli._commands.doctor_checks import Result, examine
 from alkstore_core.cli._commands.doctor_ignore import Exclusion
 from alkstore_core.cli._errors import DATABASE, OK, REFUSED, NoDatabase, say
 from alkstore_core.cli._open_store import opened, probe
@@ -69,7 +69,7 @@ def doctor(
     and schedules. Exits with 1 if it finds an error, and with 3 if it cannot open the database.
     """
     mention_shards()
-    results = asyncio.run(_examine(url, Bounds(max_age=max_age, max_lag=max_lag)))
+    results = asyncio.run(_examine(url, max_age, max_lag))
     ignored = {each for each in results if any(option.covers(each) for option in ignore)}
     if as_json:
         fields = [_fields(each, is_ignored=each in ignored) for each in results]
@@ -86,7 +86,7 @@ def doctor(
     ctx.exit(REFUSED if any(r.severity in bad for r in results if r not in ignored) else OK)
 
 
-async def _examine(url: str | None, bounds: Bounds) -> Sequence[Result]:
+async def _examine(url: str | None, max_age: int, max_lag: int) -> Sequence[Result]:
     results: list[Result] = []
     began = time.perf_counter()
     try:
@@ -95,7 +95,7 @@ async def _examine(url: str | None, bounds: Bounds) -> Sequence[Result]:
             results.append(
                 Result("open", "ok", f"opened in {took:.0f} ms by alkstore {__version__}")
             )
-            results += [result async for result in examine(store, bounds)]
+            results += [result async for result in examine(store, max_age, max_lag)]
     except (DatabaseError, NoDatabase) as error:
         if results:
             raise

@@ -55,22 +55,14 @@ class Result:
     finding: FleetFinding | None = None
 
 
-@frozen(kw_only=True)
-class Bounds:
-    """The thresholds for warnings: `--max-age` in seconds and `--max-lag` in events."""
-
-    max_age: int
-    max_lag: int
-
-
-async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
+async def examine(store: Store, max_age: int, max_lag: int) -> AsyncIterator[Result]:
     """Run every check in order. A database error becomes an "error" result."""
     checks: tuple[tuple[str, Callable[[Store], Awaitable[list[Result]]]], ...] = (
         ("latency", _latency),
         ("clock", _clock),
         ("notify", _notify),
         ("diagnose", _advisories),
-        ("overview", functools.partial(_check_work, bounds=bounds)),
+        ("overview", functools.partial(_check_work, max_age=max_age, max_lag=max_lag)),
     )
     for code, check in checks:
         try:
@@ -84,7 +76,7 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
                         yield Result(each.code, each.severity, each.message)
 
 
-async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
+async def _check_work(store: Store, max_age: int, max_lag: int) -> list[Result]:
     seen = await overview(store)
     # Warn only about claims that are still expired after the workers have had time to notice.
     if lapsed := {(q.kind, q.name) for q in parts_of(seen) if q.stats.lapsed}:
@@ -92,7 +84,7 @@ async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
         seen = await overview(store)
     found = [
         each
-        for each in await list_findings(store, seen, bounds.max_age, bounds.max_lag)
+        for each in await list_findings(store, seen, max_age, max_lag)
         if each.code != "queue.lapsed" or (each.subject.kind, each.subject.name) in lapsed
     ]
     # The other tools read only the first task schedules.

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 import click
 from attrs import frozen
 
-from alkstore_core._display.findings import FINDING_LABELS
+from alkstore_core.fleet._findings import FINDING_LABELS
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import itertools
 import json
 import shlex
@@ -45,7 +46,7 @@ from alkstore_core.tasks._enqueuing.call_options import check_option_values
 from alkstore_core.tasks._enqueuing.idempotency import enqueue_once
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable, Sequence
+    from collections.abc import Awaitable, Callable, Iterable, Sequence
 
     from alkstore_core import Store
 
@@ -183,7 +184,8 @@ class _Tally:
         text = "nothing was enqueued"
         if self._done:
             up_to = f" up to line {line}, the last one with id {number}" if line else ""
-            text = f"{_jobs(self._done)} enqueued{up_to or f', with id {number}'}"
+            jobs = "1 job was" if self._done == 1 else f"{self._done} jobs were"
+            text = f"{jobs} enqueued{up_to or f', with id {number}'}"
         if self._open:
             first, last = self._open[0], self._open[-1]
             which = f"the next {len(self._open)} (lines {first}-{last})" if first else "the job"
@@ -191,10 +193,6 @@ class _Tally:
             text += f"{which} may or may not have been enqueued, check with: {self._check_command}"
             return f"{text}; later lines were not enqueued" if first else text
         return f"{text}; later lines were not enqueued" if line else text
-
-
-def _jobs(number: int) -> str:
-    return "1 job was" if number == 1 else f"{number} jobs were"
 
 
 async def _enqueue(
@@ -213,11 +211,13 @@ async def _enqueue(
     tally = _Tally(suggested(shlex.join(["jobs", *["--outbox"][:outbox], "--", name])))
     try:
         async with opened(url, create=create) as store:
-            put = (
-                _into_outbox(store, name, opts)
-                if outbox
-                else _into_queue(store, await destination(store, name), opts, queue_options)
-            )
+            put: Callable[[list[Any], EnqueueOpts], Awaitable[list[int]]]
+            if outbox:
+                store.outbox(name)  # Check the name before reading any input.
+                put = functools.partial(_into_outbox, store, name)
+            else:
+                queue = store.queue(await destination(store, name), QueueOpts(**queue_options))
+                put = queue.enqueue_many
             rest = iter(payloads)
             chunks = iter(lambda: [*itertools.islice(rest, batch)], [])
             async for chunk in Records(store).paced(chunks):
@@ -226,7 +226,7 @@ async def _enqueue(
                     exact = True
                 tally.begin([line for line, _ in chunk])
                 try:
-                    ids = await put([payload for _, payload in chunk])
+                    ids = await put([payload for _, payload in chunk], opts)
                 except (*INPUT_ERRORS, InvalidArgument):
                     tally.reject()
                     raise
@@ -306,20 +306,8 @@ async def reject_short_name(store: Store, name: str, payload: object) -> None:
         await mention_full_name(store, name)
 
 
-def _into_queue(
-    store: Store, name: str, opts: EnqueueOpts, queue_options: dict[str, int]
-) -> Callable[[list[Any]], Coroutine[Any, Any, list[int]]]:
-    queue = store.queue(name, QueueOpts(**queue_options))
-    return lambda payloads: queue.enqueue_many(payloads, opts)
-
-
-def _into_outbox(
-    store: Store, name: str, opts: EnqueueOpts
-) -> Callable[[list[Any]], Coroutine[Any, Any, list[int]]]:
-    store.outbox(name)
-
-    async def put(payloads: list[Any]) -> list[int]:
-        async with store.transaction() as tx:
-            return [await tx.outbox_enqueue_tx(name, payload, opts) for payload in payloads]
-
-    return put
+async def _into_outbox(
+    store: Store, name: str, payloads: list[Any], opts: EnqueueOpts
+) -> list[int]:
+    async with store.transaction() as tx:
+        return [await tx.outbox_enqueue_tx(name, payload, opts) for payload in payloads]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import dataclasses
 import json
 from typing import TYPE_CHECKING, Final
@@ -93,7 +92,7 @@ _WORDS: Final = COUNTS | {"dead": "died", "processing": "claim expires"}
 @outbox_option
 @json_option
 @url_option
-def jobs(
+async def jobs(
     queue: str,
     url: str | None,
     state: str | None,
@@ -113,11 +112,9 @@ def jobs(
     job moves to the dead list at the next sweep.
     """
     if number is not None:
-        asyncio.run(
-            show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=False, after=after)
-        )
+        await show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=False, after=after)
     else:
-        asyncio.run(show_page(url, queue, state, limit, after, outbox=outbox, as_json=as_json))
+        await show_page(url, queue, state, limit, after, outbox=outbox, as_json=as_json)
 
 
 @click.command(short_help="Clean up expired jobs and old dead jobs.")

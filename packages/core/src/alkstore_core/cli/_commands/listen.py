@@ -12,7 +12,7 @@ from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import Integer, Seconds, json_option, url_option
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.numbers import iso_time
-from alkstore_core.cli._render.output import emit
+from alkstore_core.cli._render.output import report
 from alkstore_core.cli._shutdown import run_until_stopped
 
 
@@ -44,10 +44,8 @@ async def _listen(
         seen = 0
         async for wake in wakes:
             now = int(time.time())
-            if as_json:
-                emit({"at": now, "channel": wake.channel})
-            else:
-                click.echo(f"{iso_time(now)}  {shown(wake.channel)}")
+            text = f"{iso_time(now)}  {shown(wake.channel)}"
+            report(text, {"at": now, "channel": wake.channel}, as_json=as_json)
             seen += 1
             if seen == count:
                 return

@@ -53,12 +53,14 @@ def send(
 @click.command(short_help="Print a value that a workflow has published.")
 @click.argument("job", type=job_id)
 @click.argument("name")
-@click.option("--timeout", type=Duration(), default="0", help="Wait this long for the first value.")
+@click.option(
+    "seconds", "--timeout", type=Duration(), default="0", help="Wait this long for the first value."
+)
 @queue_option
 @json_option
 @url_option
-def get(
-    job: int | str, name: str, timeout: float, queue: str | None, url: str | None, *, as_json: bool
+async def get(
+    job: int | str, name: str, seconds: float, queue: str | None, url: str | None, *, as_json: bool
 ) -> None:
     """Print the latest value that a workflow has published under NAME, as JSON.
 
@@ -66,7 +68,24 @@ def get(
 
     The exit status is 1 if there is no value within the timeout, or the job has ended without one.
     """
-    ref, value = asyncio.run(_get(url, queue, job, name, timeout))
+    async with opened(url) as store:
+        records, ref = Records(store), await find_ref(store, queue, job)
+        tasks = (await TaskNames.read(store)).defaults
+
+        def task_of(stored: str) -> str:
+            return stored if stored in tasks else split_task_queue(stored)[0]
+
+        with invalid_argument_as(click.UsageError):
+            lookup = Lookup(ref, None, name, seconds, task_of)
+        await lookup.read(records)
+        await lookup.wait(records)
+        await lookup.read(records)
+        if latest := await later_job(records, ref):
+            say(f"job {job} has continued, and job {ref_id(latest.ref)} may have a newer value")
+    try:
+        value = lookup.value(Any)
+    except TimeoutError as error:
+        raise Refused(str(error)) from None
     report(json.dumps(value), {"ref": ref_id(ref), "name": name, "value": value}, as_json=as_json)
 
 
@@ -109,26 +128,3 @@ async def _send(
             topics = " or ".join(map(repr, awaited))
             say(f"the job keeps the message for later; it now waits on topic {topics}")
     return ref
-
-
-async def _get(
-    url: str | None, queue: str | None, job: int | str, name: str, seconds: float
-) -> tuple[str, object]:
-    async with opened(url) as store:
-        records, ref = Records(store), await find_ref(store, queue, job)
-        tasks = (await TaskNames.read(store)).defaults
-
-        def task_of(stored: str) -> str:
-            return stored if stored in tasks else split_task_queue(stored)[0]
-
-        with invalid_argument_as(click.UsageError):
-            lookup = Lookup(ref, None, name, seconds, task_of)
-        await lookup.read(records)
-        await lookup.wait(records)
-        await lookup.read(records)
-        if latest := await later_job(records, ref):
-            say(f"job {job} has continued, and job {ref_id(latest.ref)} may have a newer value")
-    try:
-        return ref, lookup.value(Any)
-    except TimeoutError as error:
-        raise Refused(str(error)) from None

@@ -62,7 +62,7 @@ def value_fields(value: Schedule | StreamEvent) -> dict[str, Any]:
 def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
     """Return a snapshot's fields, with rates of change if there are any."""
     seen: Overview = snapshot.seen
-    fields: dict[str, Any] = {
+    return {
         "at": seen.at,
         "seconds": None if rates is None else round(rates.seconds, 3),
         "queues": [_queue_fields(snapshot, queue, rates) for queue in seen.queues],
@@ -73,7 +73,6 @@ def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
         "locks": [attrs.asdict(lock) for lock in seen.locks],
         "schedules": [value_fields(schedule) for schedule in seen.schedules],
     }
-    return fields
 
 
 def _queue_fields(snapshot: Snapshot, queue: QueueOverview, rates: Rates | None) -> dict[str, Any]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import sys
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.celery_messages import (
@@ -19,14 +19,13 @@ from alkstore_core.support.stored_names import PARENT_HEADER
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Collection, Iterator, Sequence
+    from collections.abc import AsyncIterator, Collection
 
     from alkstore_core._store.records import Records
     from alkstore_core.fleet._search import Found
     from alkstore_core.spi import FinishedJob
 
 Action = Literal["cancel", "run_now", "redrive", "rerun", "delete", "delete_dead"]
-T = TypeVar("T")
 
 BATCH: Final = 200
 
@@ -88,10 +87,6 @@ async def candidates(
     yield page
 
 
-def _batches(items: Sequence[T]) -> Iterator[Sequence[T]]:
-    return (items[start : start + BATCH] for start in range(0, len(items), BATCH))
-
-
 def _applies(action: Action, found: Found) -> bool:
     if action == "delete":
         return found.summary.kept
@@ -124,7 +119,9 @@ async def descendants(records: Records, parents: dict[str, str | None]) -> list[
     while above:
         found |= {ref for ref, ancestor in above.items() if ancestor in parents}
         higher: dict[str, str | None] = {}
-        for refs in _batches(sorted(set(above.values()).difference(parents))):
+        unread = sorted(set(above.values()).difference(parents))
+        for start in range(0, len(unread), BATCH):
+            refs = unread[start : start + BATCH]
             higher |= {ref_of(job): _parent(job) for job in await reader.locate_jobs(refs)}
             higher |= {job.ref: _parent(job) for job in await reader.get_finished(refs)}
         above = {ref: next_ for ref, ancestor in above.items() if (next_ := higher.get(ancestor))}

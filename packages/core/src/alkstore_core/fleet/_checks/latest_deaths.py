@@ -1,4 +1,4 @@
-"""Sample a queue's newest dead jobs, to tell when and why it fails without reading them all."""
+"""Read when and why a queue's jobs have died, without loading them all."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from alkstore_core._state.raised import list_raised, raised_pages, raised_queues
 from alkstore_core._state.statistics.setbacks import error_pattern, first_line
 from alkstore_core._store.records import Records
 from alkstore_core.integers import I64_MAX
+from alkstore_core.spi._search import DeadErrors
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable, Mapping
@@ -48,6 +49,15 @@ async def _kept_failures(store: Store, queue: str, count: int) -> list[Death]:
     after = await _near_end(lambda n: list_raised(store, queue, SAMPLE, n), count)
     kept = await anext(raised_pages(store, queue, after, SAMPLE), None) or []
     return [Death(int(row.finished_at), row.job_id, row.error or "") for row in kept]
+
+
+async def dead_errors(records: Records, queue: str, limit: int, after_id: int) -> DeadErrors:
+    """Like `Session.dead_errors`, with the times of death."""
+    errors = await records.reader().dead_errors(queue, limit, after_id)
+    if isinstance(errors, DeadErrors):
+        return errors
+    jobs = await records.reader().list_deaths(queue, 0, len(errors), after_id) if errors else []
+    return DeadErrors([(job.id, job.last_error, job.died_at or 0) for job in jobs])
 
 
 def commonest(deaths: Iterable[Death]) -> Death:

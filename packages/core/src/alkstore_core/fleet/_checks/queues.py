@@ -165,17 +165,13 @@ def _check_queue(
     if queue.paused:
         resume = tuple(f"resume {flag}{operand(name)}" for name in queue.paused_by or [queue.name])
         pending = stats.ready + stats.delayed + stats.lapsed
-        text, advice = (
-            f"is paused with {ready}",
-            "jobs with an expiry still expire, so resume it in time",
-        )
+        text = f"is paused with {ready}"
+        advice = "jobs with an expiry still expire, so resume it in time"
         yield finding("paused", pending, text, advice=advice, commands=resume, is_minor=not pending)
     for cause in causes:
         if cause.kind == "no_worker":
-            text, is_minor = (
-                f"has {ready} and no live worker",
-                _is_late(scope, queue) or queue.paused,
-            )
+            text = f"has {ready} and no live worker"
+            is_minor = _is_late(scope, queue) or queue.paused
             advice = scope.start_advice(cause.advice)
             yield finding("unserved", stats.ready, text, advice=advice, is_minor=is_minor)
         elif cause.kind == "unreported" and known.servers is not None and not stats.processing:

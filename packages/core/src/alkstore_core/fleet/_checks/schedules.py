@@ -48,14 +48,9 @@ async def check_schedules(scope: Scope) -> list[FleetFinding]:
     is_behind = any(each.state["next"] < now - min(LATE_S, scope.max_age) for each in periodic)
     deleted = await deleted_tasks(records) if is_behind else set()
     periodic = [each for each in periodic if each.name not in deleted]
+    advice = scope.start_advice(_START_SCHEDULER)
     found = [
-        _late(
-            "schedule",
-            each.name,
-            each.next_fire_at,
-            now,
-            advice=scope.start_advice(_START_SCHEDULER),
-        )
+        _late("schedule", each.name, each.next_fire_at, now, advice=advice)
         for each in scope.seen.schedules
         if now - each.next_fire_at > LATE_S
     ]

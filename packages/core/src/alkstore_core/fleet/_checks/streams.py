@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import functools
 import json
-import shlex
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._display.formatting import age, some
 from alkstore_core._state.consumers import ADVANCE_S, ConsumerKeys
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core._store.trims import consumer_key
-from alkstore_core.fleet._findings import FleetFinding, Subject
+from alkstore_core.fleet._findings import FleetFinding, Subject, operand
 from alkstore_core.support.stored_names import (
     MISSED_PREFIX,
     TRIMMED_PREFIX,
@@ -47,7 +46,7 @@ def _check_progress(scope: Scope, consumer: ConsumerDetails) -> Iterator[FleetFi
     who, now = str(ConsumerKeys(consumer.stream, consumer.name)), scope.seen.at
     subject = Subject("stream", consumer.stream, consumer=consumer.name)
     finding = functools.partial(FleetFinding, subject=subject, count=consumer.lag)
-    unread, names = some(consumer.lag, "event"), operands(consumer.stream, consumer.name)
+    unread, names = some(consumer.lag, "event"), operand(consumer.stream, consumer.name)
     since = max(oldest, consumer.advanced_at or 0, consumer.started_at or 0)
     if not scope.is_old(since + ADVANCE_S):
         return
@@ -80,7 +79,7 @@ def _check_consumer(consumer: ConsumerDetails, max_lag: int) -> Iterator[FleetFi
     who = str(ConsumerKeys(consumer.stream, consumer.name))
     subject = Subject("stream", consumer.stream, consumer=consumer.name)
     finding = functools.partial(FleetFinding, subject=subject, count=consumer.lag)
-    names = operands(consumer.stream, consumer.name)
+    names = operand(consumer.stream, consumer.name)
     failure, is_stopped = consumer.failure, consumer.state == "stopped"
     if failure and (
         is_stopped or (consumer.state == "failing" and failure.attempts >= FAILING_AFTER)
@@ -131,12 +130,6 @@ def _check_consumer(consumer: ConsumerDetails, max_lag: int) -> Iterator[FleetFi
             detail=f"consumer {consumer.name!r}",
             advice="check its process",
         )
-
-
-def operands(stream: str, consumer: str) -> str:
-    """Quote both names for the shell, adding `--` if one looks like an option."""
-    dashes = "-- " if stream.startswith("-") or consumer.startswith("-") else ""
-    return dashes + shlex.join((stream, consumer))
 
 
 async def _check_trims(store: Store, seen: Overview) -> list[FleetFinding]:

@@ -12,7 +12,6 @@ from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.chains import find_latest
 from alkstore_core._state.frameworks import call_in, canvas_of
 from alkstore_core._state.statistics.failures import failures_of
-from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.setbacks import read_examples
 from alkstore_core._state.status import (
     TASK_STATES,
@@ -22,6 +21,7 @@ from alkstore_core._state.status import (
     read_successors,
 )
 from alkstore_core._store.records import OptionalRecords
+from alkstore_core.fleet._checks.failure_facts import total_of
 from alkstore_core.fleet._logs import stacks_of
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._summaries import kept_arguments, kept_counts
@@ -41,6 +41,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._state.last_runs import LastRun
     from alkstore_core._state.selection import Selection
+    from alkstore_core._state.statistics.history import Totals
     from alkstore_core._store.records import Records
     from alkstore_core.spi import FinishedJob
     from alkstore_core.tasks._schedules.stored import Schedule
@@ -78,11 +79,10 @@ def _worker_info(key: str, value: dict[str, Any], errors: dict[str, str]) -> Wor
 
 def periodic_task(schedule: Schedule, last_run: LastRun | None) -> PeriodicTask:
     """Describe a periodic task's stored schedule."""
-    upcoming = schedule.state["next"]
     return PeriodicTask(
         name=schedule.name,
         spec=schedule.spec,
-        next_run_at=upcoming,
+        next_run_at=schedule.state["next"],
         paused=schedule.paused,
         last_run=last_run,
     )
@@ -90,9 +90,7 @@ def periodic_task(schedule: Schedule, last_run: LastRun | None) -> PeriodicTask:
 
 def history_point(at: int, minutes: Sequence[Totals]) -> HistoryPoint:
     """Combine per-minute totals into the history point that starts at `at`."""
-    total = Totals()
-    for minute in minutes:
-        total.add(minute)
+    total = total_of(minutes)
     return HistoryPoint(
         at=at,
         succeeded=total.succeeded,

@@ -10,7 +10,7 @@ from alkstore_core._state.celery_messages import dead_job, redrive_job
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
-from alkstore_core.fleet._actions.dead_messages import count_purged_messages
+from alkstore_core.fleet._actions.deleting import count_purged_messages
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url

@@ -19,8 +19,8 @@ from alkstore_core.fleet._picks import Pick
 from alkstore_core.fleet._search import resolved
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
-from alkstore_core.web._job_filters import asked_fields, job_filter
 from alkstore_core.web._login import own_form
+from alkstore_core.web._params import asked_fields, job_filter
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.actions import PartlyDone
 from alkstore_core.web._views.endpoints import Endpoints

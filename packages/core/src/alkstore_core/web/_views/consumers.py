@@ -177,16 +177,13 @@ class ConsumerPages(Endpoints):
         return see_other(shown.url("stream", stream=stream, done=done))
 
 
-def _stream(request: Request) -> str:
-    if (stream := request.query_params.get("stream")) is None:
-        raise HTTPException(400, "The URL must name a stream.")
-    return stream
-
-
 def _names(request: Request) -> tuple[str, str]:
-    if (consumer := request.query_params.get("consumer")) is None:
-        raise HTTPException(400, "The URL must name a consumer.")
+    consumer = reading.asked_name(request, "consumer")
     return _stream(request), consumer
+
+
+def _stream(request: Request) -> str:
+    return reading.asked_name(request, "stream")
 
 
 def _number(request: Request, name: str) -> int:

@@ -23,7 +23,7 @@ from alkstore_core.fleet._summaries import names_its_task
 from alkstore_core.support.stored_names import OPTIONS_PREFIX
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
-from alkstore_core.web._job_filters import absolute_time, asked_fields, job_filter
+from alkstore_core.web._params import absolute_time, asked_fields, job_filter
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.failures import Matches, asked_sources
 from alkstore_core.web._views.jobs import PAGE

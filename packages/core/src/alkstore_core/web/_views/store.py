@@ -17,11 +17,12 @@ from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._checks.attention import findings_by_worker, needs_attention
 from alkstore_core.fleet._checks.scope import parts_of
 from alkstore_core.fleet._fleet import OptionalFleet
+from alkstore_core.fleet._task_summaries import ORDERS, PERIODS, TEXT_ORDERS, arrange
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.tasks._schedules.control import deleted_tasks
+from alkstore_core.web import _attention
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
-from alkstore_core.web._attention import arrange, buttons
 from alkstore_core.web._charts import history
 from alkstore_core.web._rendering import download
 from alkstore_core.web._views.endpoints import Endpoints
@@ -44,7 +45,7 @@ _GUESSES: Final = 6
 
 
 class StorePages(Endpoints):
-    """The endpoints for the overview, the workers, streams and events."""
+    """The endpoints for the overview, the tasks, the workers, streams and events."""
 
     async def overview(self, request: Request, visit: Visit) -> Response:
         """Show what needs attention, then the charts and counts for the whole store."""
@@ -71,8 +72,8 @@ class StorePages(Endpoints):
             visit,
             now=seen.at,
             seen=seen,
-            attention=arrange(attention),
-            buttons=partial(buttons, periodic, runs),
+            attention=_attention.arrange(attention),
+            buttons=partial(_attention.buttons, periodic, runs),
             retrying={(q.kind, q.name) for q in parts_of(seen) if q.retrying},
             dying={(q.kind, q.name) for q in parts_of(seen) if q.stats.dead},
             listed_schedules={*(t.name for t in periodic), *(s.name for s in seen.schedules)},
@@ -91,6 +92,37 @@ class StorePages(Endpoints):
             saved=saved,
             undeclared=await undeclared_tasks(self._store, saved),
             done=self._pages.outcome(request),
+        )
+
+    async def tasks(self, request: Request, visit: Visit) -> Response:
+        """List the tasks that match the filter, in the requested order."""
+        query = request.query_params
+        period, order = query.get("period", "hour"), query.get("sort", "name")
+        text, reverse = query.get("filter", "").strip(), "reverse" in query
+        if period not in PERIODS:
+            raise HTTPException(400, f"The period must be hour or day, not {period!r}.")
+        if order not in ORDERS:
+            raise HTTPException(400, f"Sort by one of {', '.join(ORDERS)}, not {order!r}.")
+        found, unsupported = [], None
+        try:
+            found = await self._single_flight.run(
+                ("tasks", period), lambda: self._fleet.tasks(period=PERIODS[period])
+            )
+        except NotSupported as error:
+            unsupported = str(error)
+        return self._pages.page(
+            "tasks.html",
+            visit,
+            now=await self._store.now(),
+            tasks=arrange(found, text, order, reverse=reverse),
+            uncounted=await uncounted_failures(self._store),
+            total=len(found),
+            unsupported=unsupported,
+            period=period,
+            order=order,
+            ascending=(order in TEXT_ORDERS) != reverse,
+            reverse=reverse,
+            text=text,
         )
 
     async def workers(self, _: Request, visit: Visit) -> Response:
@@ -117,7 +149,7 @@ class StorePages(Endpoints):
 
     async def stream(self, request: Request, visit: Visit) -> Response:
         """Show a stream's consumers, and its latest events or those after an offset."""
-        stream = self._asked_stream(request)
+        stream = self._store.stream(reading.asked_name(request, "stream"))
         after = reading.number("after", request.query_params.get("after"))
         seen = await self._single_flight.run(
             ("stream", stream.name), lambda: stream_overview(self._store, stream.name)
@@ -153,14 +185,8 @@ class StorePages(Endpoints):
         event = await self._asked_event(request)
         return download(shown_payload(event.payload), f"event-{event.offset}-payload")
 
-    def _asked_stream(self, request: Request) -> StreamHandle:
-        name = request.query_params.get("stream")
-        if name is None:
-            raise HTTPException(400, "The URL must name a stream.")
-        return self._store.stream(name)
-
     async def _asked_event(self, request: Request) -> StreamEvent:
-        stream = self._asked_stream(request)
+        stream = self._store.stream(reading.asked_name(request, "stream"))
         offset = reading.required("offset", request.query_params.get("offset"))
         for event in await stream.read_since(offset - 1, 1):
             if event.offset == offset:
