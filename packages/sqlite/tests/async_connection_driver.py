@@ -6,9 +6,9 @@ import functools
 from sqlalchemy.exc import DBAPIError
 
 from alkstore_core.completion import to_the_end
-from alkstore_core.sql.drivers.compile import drive
-from alkstore_core.sql.drivers.connections import compiler_for, execute_on
+from alkstore_core.sql.drivers.compile import compiler_for, drive
 from alkstore_core.sql.drivers.faults import refused
+from alkstore_core.sql.joining.adapters import execute_on
 from alkstore_core.sql.op import Driver
 
 

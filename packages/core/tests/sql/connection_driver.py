@@ -3,9 +3,9 @@
 import functools
 
 from alkstore_core import AlkstoreError
-from alkstore_core.sql.drivers.compile import drive
-from alkstore_core.sql.drivers.connections import compiler_for, execute_on
+from alkstore_core.sql.drivers.compile import compiler_for, drive
 from alkstore_core.sql.drivers.faults import refused
+from alkstore_core.sql.joining.adapters import execute_on
 from alkstore_core.sql.op import Driver
 
 

@@ -8,14 +8,13 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core.support.spawning import start_task
-from alkstore_postgres._adapters.adapter import PostgresAdapter
+from alkstore_postgres._adapters.adapter import PostgresAdapter, return_to_idle
 from alkstore_postgres._connection.second_connection import (
     OTHER_ADDRESS,
     Deadline,
     no_second_connection,
 )
 from alkstore_postgres._facts import read_facts
-from alkstore_postgres._joined_state import return_to_idle
 from alkstore_postgres._schema import upgrade_command
 
 if TYPE_CHECKING:

@@ -13,8 +13,7 @@ from sqlalchemy.dialects.postgresql.psycopg import PGDialect_psycopg
 
 from alkstore_core.sql.joining.adapters import state_of
 from alkstore_core.sql.op import Result
-from alkstore_postgres._adapters.adapter import PostgresAdapter
-from alkstore_postgres._joined_state import first_row
+from alkstore_postgres._adapters.adapter import PostgresAdapter, first_row
 from alkstore_postgres._ops.queues import insert_as_json
 
 if TYPE_CHECKING:

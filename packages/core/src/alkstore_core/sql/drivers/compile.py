@@ -123,6 +123,23 @@ class Compiler:
         return _Compiled(sql, arguments, "now" in names, gives_rows)
 
 
+# Keyed by dialect class rather than engine, so that short-lived engines do not pile up here.
+_compilers: dict[tuple[type[Dialect], str, str | None], Compiler] = {}
+
+
+def compiler_for(dialect: Dialect, schema: str | None) -> Compiler:
+    """Return the shared compiler for a kind of dialect and a schema."""
+    kind = (type(dialect), dialect.paramstyle, schema)
+    compiler = _compilers.get(kind)
+    if compiler is None:
+        if schema is None:
+            compiler = Compiler(dialect)
+        else:
+            compiler = compiler_for(dialect, None).for_schema(schema)
+        _compilers[kind] = compiler
+    return compiler
+
+
 def drive(steps: Generator[Request, Result, T], execute: Callable[[Request], Result]) -> T:
     """Execute an operation's requests synchronously and return its result."""
     try:
