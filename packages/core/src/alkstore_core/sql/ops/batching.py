@@ -116,14 +116,9 @@ def _ack(calls: Sequence[tuple[str, Sequence[Claim]]]) -> Op[list[int]]:
     acked: set[tuple[int, int]] = set()
     for row in many_claims(calls[0][0], claims):
         acked.update((id_, row["attempt"]) for (id_,) in (yield ACK_EACH, row).rows)
-    return count_acks(acked, (call[1] for call in calls))
-
-
-def count_acks(acked: set[tuple[int, int]], batches: Iterable[Sequence[Claim]]) -> list[int]:
-    """Return how many of each call's claims are in `acked`, and remove those claims from it."""
     # If two calls have the same claim, it counts for the first, as if they had run in order.
     counts: list[int] = []
-    for wanted in batches:
+    for _, wanted in calls:
         mine = acked.intersection(wanted)
         acked -= mine
         counts.append(len(mine))

@@ -36,11 +36,7 @@ _take = upsert(locks).values(
 
 TAKE = _take.on_conflict_do_update(
     index_elements=[locks.c.name],
-    set_={
-        "owner": _take.excluded.owner,
-        "token": _take.excluded.token,
-        "expires_at": _take.excluded.expires_at,
-    },
+    set_={name: _take.excluded[name] for name in ("owner", "token", "expires_at")},
     where=locks.c.expires_at < NOW,
 ).returning(locks.c.token)
 

@@ -23,6 +23,7 @@ from alkstore_core.spi import PINNED
 from alkstore_core.sql.dialect import FOREVER, NOW, Elements, in_rows, later, unindexed
 from alkstore_core.sql.expressions import ZERO, as_json, up_to
 from alkstore_core.sql.ops.record_previews import value_size
+from alkstore_core.sql.ops.records import among_keys
 from alkstore_core.sql.refs import has_any_ref, has_ref, ref_in
 from alkstore_core.sql.tables import (
     DELAYED,
@@ -43,7 +44,6 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
 
 _c = records.c
-_among_keys = in_rows(_c.key, select(Elements("keys").text))
 
 # Whether the job that owns the record still exists. Use COUNT, because with EXISTS Postgres may
 # build a hash table of every job.
@@ -63,7 +63,7 @@ EXPIRED = up_to(
 _unlocked = in_rows(
     _c.key,
     select(_c.key)
-    .where(_among_keys, func.coalesce(_c.expires_at, FOREVER) <= NOW)
+    .where(among_keys, func.coalesce(_c.expires_at, FOREVER) <= NOW)
     .correlate(None)
     .with_for_update(skip_locked=True),
 )
@@ -72,7 +72,7 @@ _in_an_hour = later(literal_column("3600", BigInteger))
 KEEP_OWNED = update(records).where(_unlocked, _c.owner.is_not(None)).values(expires_at=_in_an_hour)
 
 _refs = Elements("refs")
-OWNERS = select(_c.owner).where(_among_keys, _c.owner.is_not(None)).distinct()
+OWNERS = select(_c.owner).where(among_keys, _c.owner.is_not(None)).distinct()
 
 
 def _flag(table: Table, *conditions: ColumnElement[bool]) -> Update:
@@ -103,7 +103,7 @@ STILL_PINNED = _pinned.with_only_columns(_c.owner)
 DELETE_GONE = delete(records).where(
     in_rows(
         _c.key,
-        select(_c.key).where(_among_keys).correlate(None).with_for_update(skip_locked=True),
+        select(_c.key).where(among_keys).correlate(None).with_for_update(skip_locked=True),
     )
 )
 

@@ -19,8 +19,9 @@ from sqlalchemy import (
 
 from alkstore_core.integers import I64_MAX
 from alkstore_core.spi import EventCount
-from alkstore_core.sql.dialect import by_dialect, upsert
+from alkstore_core.sql.dialect import by_dialect
 from alkstore_core.sql.expressions import ONE, ZERO, up_to
+from alkstore_core.sql.ops.streams import put_offset
 from alkstore_core.sql.tables import consumers, events
 
 if TYPE_CHECKING:
@@ -30,7 +31,6 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
 
 _stream = bindparam("stream", type_=Text)
-_consumer = bindparam("consumer", type_=Text)
 _after = bindparam("after", type_=BigInteger)
 _until = bindparam("until", type_=BigInteger)
 
@@ -61,13 +61,7 @@ FIRST_SINCE = (
     .offset(ZERO)
 )
 
-_set = upsert(consumers).values(
-    stream=_stream, consumer=_consumer, offset=bindparam("offset", type_=BigInteger)
-)
-
-SET_OFFSET = _set.on_conflict_do_update(
-    index_elements=[consumers.c.stream, consumers.c.consumer], set_={"offset": _set.excluded.offset}
-)
+SET_OFFSET = put_offset(only_forward=False)
 
 DELETE_CONSUMER = delete(consumers).where(
     consumers.c.stream == bindparam("of_stream", type_=Text),

@@ -15,7 +15,7 @@ from alkstore_core.values import ConsumerPosition, StreamBounds
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from sqlalchemy import Select
+    from sqlalchemy import Insert, Select
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.spi import Entry
@@ -77,9 +77,8 @@ def page_end(candidates: Select[Any]) -> ColumnElement[int]:
 
 READ_PAGE = READ.where(events.c.offset <= page_end(READ))
 
-_position = and_(
-    consumers.c.stream == _stream, consumers.c.consumer == bindparam("consumer", type_=Text)
-)
+_consumer = bindparam("consumer", type_=Text)
+_position = and_(consumers.c.stream == _stream, consumers.c.consumer == _consumer)
 _saved = select(consumers.c.offset).where(_position).scalar_subquery()
 
 READ_FROM = up_to(
@@ -91,19 +90,22 @@ READ_FROM = up_to(
 
 GET_OFFSET = select(consumers.c.offset).where(_position)
 
-_save = upsert(consumers).values(
-    stream=_stream,
-    consumer=bindparam("consumer", type_=Text),
-    offset=bindparam("offset", type_=BigInteger),
-)
+
+def put_offset(*, only_forward: bool) -> Insert:
+    """Build the statement that creates or replaces a consumer's offset."""
+    new = upsert(consumers).values(
+        stream=_stream, consumer=_consumer, offset=bindparam("offset", type_=BigInteger)
+    )
+    return new.on_conflict_do_update(
+        index_elements=[consumers.c.stream, consumers.c.consumer],
+        set_={"offset": new.excluded.offset},
+        where=consumers.c.offset < new.excluded.offset if only_forward else None,
+    )
+
 
 # If the offset is not greater than the saved one, write nothing. Processes that watch the database
 # for changes are then not woken.
-SAVE_OFFSET = _save.on_conflict_do_update(
-    index_elements=[consumers.c.stream, consumers.c.consumer],
-    set_={"offset": _save.excluded.offset},
-    where=consumers.c.offset < _save.excluded.offset,
-)
+SAVE_OFFSET = put_offset(only_forward=True)
 
 trimmed: Select[int] = up_to(
     "limit",
