@@ -293,7 +293,7 @@ async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url)
             first = next(line for (line,) in rows if "Buffers" in line)
             return sum(int(part.partition("=")[2]) for part in first.split() if "=" in part)
 
-        from_cursor = await pages(claims.CLAIM_BEHIND, {**row, **cursor.parameters})
+        from_cursor = await pages(claims.CLAIM_BEHIND, {**row, **cursor._asdict()})
         from_beginning = await pages(claims.CLAIM, row)
 
     assert from_cursor * 4 < from_beginning

@@ -21,7 +21,7 @@ import asyncpg
 
 from alkstore_core import DatabaseError
 from alkstore_core.spi import RecordWrite
-from alkstore_core.sql.drivers.faults import reason
+from alkstore_core.sql.drivers.faults import reason, with_cause
 from alkstore_core.sql.ops import records
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, Outages
@@ -144,9 +144,7 @@ class Vacuum:
                 self._outage.recovered()
         except Exception as error:  # noqa: BLE001 - no caller awaits this task's result
             pause = RETRY_S
-            failure = DatabaseError(reason(error) or "timed out")
-            failure.__cause__ = error
-            self._outage(failure)
+            self._outage(with_cause(DatabaseError(reason(error) or "timed out"), error))
         finally:
             self._next_check, self._task = time.monotonic() + pause, None
 

@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from sqlalchemy.ext.asyncio import AsyncConnection
 
     from alkstore_core import Clock, Finding
-    from alkstore_core.spi import Session, Topic, TxSession
+    from alkstore_core.spi import Session, TxSession
     from alkstore_core.sql.joining.adapters import Adapter
     from alkstore_core.sql.older_schemas import RecordsGate
     from alkstore_core.sql.op import Driver
@@ -216,7 +216,7 @@ class SqliteEngine(SqlEngine, WritesDirectly):
 
         The session wakes no subscribers. The watcher thread does that when it sees the commit.
         """
-        return self._for_schema(SqlSession(driver, _ignore_wake))
+        return self._for_schema(SqlSession(driver, lambda *_: None))
 
     async def diagnose(self) -> Iterable[Finding]:
         """Return findings about the database file."""
@@ -261,7 +261,3 @@ class SqliteEngine(SqlEngine, WritesDirectly):
 
     def _check_file(self) -> None:
         self._identity.check()
-
-
-def _ignore_wake(topic: Topic, sequence: int | None) -> None:
-    """Do nothing: the watcher reports commits of joined transactions."""

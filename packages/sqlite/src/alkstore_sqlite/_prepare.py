@@ -173,13 +173,16 @@ def watch_connections(engine: Engine, synchronous: Synchronous, *, fallback_page
         refuse_inherited(str(args[0]))
 
     def on_connect(dbapi: DBAPIConnection, record: ConnectionPoolEntry) -> None:
-        set_up(dbapi, record, pragmas(synchronous, fallback_pages=fallback_pages))
+        dbapi.isolation_level = None  # Turn off the driver's implicit transactions.
+        settings = pragmas(synchronous, fallback_pages=fallback_pages)
+        with contextlib.closing(dbapi.cursor()) as cursor:
+            for setting in (*settings, "PRAGMA busy_timeout=0"):
+                cursor.execute(setting)
+            file = record.info[FILE] = database_file(cursor)
+            record.info[_KEY] = opened(file)
 
     def on_close(dbapi: DBAPIConnection, record: ConnectionPoolEntry) -> None:  # noqa: ARG001
         closed(record.info.get(_KEY))
-
-    def on_invalidate(dbapi: DBAPIConnection, record: object, error: object) -> None:  # noqa: ARG001
-        _roll_back_first(dbapi)
 
     def on_execute(connection: Connection, cursor: object, statement: str, *rest: object) -> None:  # noqa: ARG001
         if connection.in_transaction() and not statement.startswith(_OUTSIDE):
@@ -200,7 +203,7 @@ def watch_connections(engine: Engine, synchronous: Synchronous, *, fallback_page
     event.listen(engine, "do_connect", on_connecting)
     event.listen(engine, "connect", on_connect)
     event.listen(engine, "close", on_close)
-    event.listen(engine, "invalidate", on_invalidate)
+    event.listen(engine, "invalidate", _roll_back_first)
     event.listen(engine, "before_cursor_execute", on_execute)
     event.listen(engine, "commit", on_commit)
 
@@ -222,7 +225,7 @@ def _end_what_failed(context: ExceptionContext) -> None:
             pooled.rollback()
 
 
-def _roll_back_first(dbapi: Any) -> None:
+def _roll_back_first(dbapi: Any, *_: object) -> None:
     """Roll back before SQLAlchemy closes an invalidated connection.
 
     SQLite defers the close while a cursor has unread rows, and the traceback of a cancelled call
@@ -265,19 +268,6 @@ def no_transaction() -> DatabaseError:
         "this transaction is no longer active: SQLite rolled it back after an error, or it was "
         "ended directly on its connection; begin another one"
     )
-
-
-def set_up(dbapi: DBAPIConnection, record: ConnectionPoolEntry, settings: Sequence[str]) -> None:
-    """Turn off a new connection's implicit transactions, apply `settings` and record its file."""
-    dbapi.isolation_level = None
-    cursor: Any = dbapi.cursor()
-    try:
-        for setting in (*settings, "PRAGMA busy_timeout=0"):
-            cursor.execute(setting)
-        file = record.info[FILE] = database_file(cursor)
-        record.info[_KEY] = opened(file)
-    finally:
-        cursor.close()
 
 
 def _sync_engine(engine: Engine | AsyncEngine) -> Engine:

@@ -11,7 +11,7 @@ from alkstore_core.spi._signals import Topic
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core.values import Job, JobState
+    from alkstore_core.values import Job
 
 
 class NewWait(NamedTuple):
@@ -44,12 +44,6 @@ class WaitEnd(NamedTuple):
 
 class WaitSession(JobControlSession):
     """The `Session` methods that read and end waits. The defaults store no waits."""
-
-    if TYPE_CHECKING:
-
-        async def list_jobs(
-            self, queue: str, state: JobState | None, limit: int, after_id: int
-        ) -> list[Job]: ...
 
     async def locate_waits(self, refs: Sequence[str]) -> list[tuple[Job, Wait | None]]:
         """Like `locate_jobs`, but pair each job with its last stored wait, if it has had one."""

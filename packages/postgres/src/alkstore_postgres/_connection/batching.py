@@ -18,7 +18,9 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 import asyncpg
 from attrs import Factory, define
 
+from alkstore_core.sql.drivers.faults import with_cause
 from alkstore_core.sql.op import Mode, Op
+from alkstore_core.support.sizes import in_batches
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Hashable, Iterator, Mapping, Sequence
@@ -84,13 +86,7 @@ class Batching(NamedTuple):
 
 def by_size(items: Sequence[T], size: Callable[[T], int]) -> Iterator[Sequence[T]]:
     """Split items, in order, into parts that have at most `MAX_BYTES` or a single item."""
-    start = total = 0
-    for index, length in enumerate(map(size, items)):
-        total += length
-        if total > MAX_BYTES and index > start:
-            yield items[start:index]
-            start, total = index, length
-    yield items[start:]
+    return in_batches(zip(items, map(size, items), strict=True), MAX_BYTES)
 
 
 @define(eq=False, repr=False)
@@ -228,9 +224,7 @@ class Coalescer:
         else:
             # These calls were rolled back or never sent, so report a definite failure, even if the
             # outcome of the statement that timed out is unknown.
-            undone = RefusedError()
-            undone.__cause__ = error.__cause__
-            self._fail(overdue, undone)
+            self._fail(overdue, with_cause(RefusedError(), error.__cause__))
 
     async def _execute(self, group: _Group, calls: Sequence[_Call], lease: Lease) -> None:
         if not calls:

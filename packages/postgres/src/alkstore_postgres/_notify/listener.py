@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 import asyncpg
 
 from alkstore_core import Closed, DatabaseError, NotSupported
-from alkstore_core.sql.drivers.faults import reason
+from alkstore_core.sql.drivers.faults import reason, with_cause
 from alkstore_core.support.availability import unavailability
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, Outages
@@ -276,7 +276,7 @@ class Listener:
             # last message of a server that is closing the connection.
             is_lost = unavailability(error) or isinstance(error, asyncpg.InternalClientError)
             grace = RECONNECT_S if is_lost and self._has_worked else 0
-            self._outage(_caused(DatabaseError(text), error), grace=grace)
+            self._outage(with_cause(DatabaseError(text), error), grace=grace)
         longest = min(MIN_DELAY * 2 ** min(self._failures, 16), MAX_DELAY)
         longest = MAX_DELAY if isinstance(error, StarvedError) else longest
         # Add jitter, so that clients do not all reconnect at the same moment.
@@ -287,7 +287,7 @@ class Listener:
         # If the connection has worked until now, waiting subscribers get another attempt.
         if not self._up:
             kind, message = (NotSupported, NO_CHANNELS) if pooled else (DatabaseError, text)
-            self._settle(len(self._requests), lambda: _caused(kind(message), error))
+            self._settle(len(self._requests), lambda: with_cause(kind(message), error))
         self._up = False
 
     async def _pause(self) -> bool:
@@ -313,16 +313,5 @@ class Listener:
             else:
                 request.set_exception(error())
 
-    def _on_notification(
-        self,
-        connection: object,  # noqa: ARG002 - asyncpg's callback signature
-        pid: int,  # noqa: ARG002
-        channel: str,
-        payload: object,
-    ) -> None:
-        self._heard(channel, str(payload))
-
-
-def _caused(error: Exception, cause: Exception) -> Exception:
-    error.__cause__ = cause
-    return error
+    def _on_notification(self, _connection: object, _pid: int, channel: str, text: object) -> None:
+        self._heard(channel, str(text))
