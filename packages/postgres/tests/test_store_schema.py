@@ -5,7 +5,7 @@ import copy
 
 import pytest
 from server import sqlalchemy_url
-from sqlalchemy import AssertionPool, StaticPool
+from sqlalchemy import AssertionPool, NullPool, StaticPool
 from sqlalchemy.ext.asyncio import create_async_engine
 from waiting import until
 
@@ -154,10 +154,13 @@ async def test_a_check_that_fails_or_hangs_does_not_affect_the_store(
     assert engine._path_check.cancelled() or engine._path_check.result() is None
 
 
-async def test_a_worker_sees_the_path_of_a_shared_engine(postgres_url, caplog):
+@pytest.mark.parametrize("pool", [None, NullPool])
+async def test_a_worker_sees_the_path_of_a_shared_engine(postgres_url, caplog, pool):
     """The path is in the application's engine, and the store has no URL."""
     arguments = {"server_settings": {"search_path": "live"}}
-    engine = create_async_engine(sqlalchemy_url(postgres_url), connect_args=arguments)
+    engine = create_async_engine(
+        sqlalchemy_url(postgres_url), connect_args=arguments, poolclass=pool
+    )
     await claim_twice(PostgresStore(engine))
     await engine.dispose()
     assert "has the search_path live," in "".join(warnings(caplog))
