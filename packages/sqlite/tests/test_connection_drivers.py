@@ -10,7 +10,7 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import DatabaseError
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Claim, Entry
-from alkstore_core.sql.drivers import connections as connection_drivers
+from alkstore_core.sql.drivers import compile as connection_drivers
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import claims, dead_letters, locks, queues, streams, transfer

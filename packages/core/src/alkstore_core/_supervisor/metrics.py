@@ -24,8 +24,8 @@ from alkstore_core._supervisor.channels import open_channel, start_listener
 if TYPE_CHECKING:
     from collections.abc import Collection
 
+    from alkstore_core.prometheus._processes import Series
     from alkstore_core.prometheus._scrape import Openers
-    from alkstore_core.prometheus._worker_metrics import Series
 
 ANSWER_S: Final = 1.0
 """How long a scrape waits for a child before it uses the child's previous values."""
@@ -47,7 +47,7 @@ class Exporter:
             families: object = []
             try:
                 if sys.modules.get("prometheus_client"):
-                    from alkstore_core.prometheus._worker_metrics import snapshot
+                    from alkstore_core.prometheus._processes import snapshot
 
                     families = snapshot()
                 line = json.dumps(families, default=str)
@@ -125,7 +125,7 @@ class Metrics:
         refreshing = asyncio.gather(*(source.refresh() for source in sources))
         (status, content_type, text), _ = await asyncio.gather(self._page.answer(), refreshing)
         if status == HTTPStatus.OK:
-            from alkstore_core.prometheus._worker_metrics import text_of
+            from alkstore_core.prometheus._processes import text_of
 
             gauges = [item for source in sources for item in source.gauges.items()]
             text += await asyncio.to_thread(text_of, [*self.totals.items(), *gauges])

@@ -81,9 +81,7 @@ class Verifier(Stage):
         positions = Positions(census.consumers)
         for kind in NUMBERED:
             tally = Tally()
-            old, new = (
-                Rows(side, kind, self._batch, None) for side in (self._source, self._target)
-            )
+            old, new = self._rows(self._source, kind), self._rows(self._target, kind)
             while True:
                 was, is_ = await old.next(), await new.next()
                 if was is None and is_ is None:
@@ -98,6 +96,9 @@ class Verifier(Stage):
                 raise Different(f"the {kind} have changed since the copy began")
             self._report_progress("verifying", kind, tally.count, census.counts[kind])
         return positions.end()
+
+    def _rows(self, side: Runtime, kind: Numbered) -> Rows:
+        return Rows(side, kind, self._batch, None)
 
     def _pair(self, kind: Numbered, was: Record, is_: Record, positions: Positions) -> None:
         old, new = number_of(was.position), number_of(is_.position)

@@ -1,4 +1,4 @@
-"""Count and time handler calls, and carry a process's metrics to its supervisor as JSON."""
+"""Middlewares that count and time handler calls."""
 
 from __future__ import annotations
 
@@ -7,10 +7,8 @@ import weakref
 from typing import TYPE_CHECKING, Final
 
 from prometheus_client import REGISTRY, Counter, Histogram
-from prometheus_client.core import Metric
 
 from alkstore_core._attempts.outcomes import Outcome, attempt_under_way, ending
-from alkstore_core.prometheus._scrape import render
 from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.shards import active_shard
 
@@ -18,15 +16,11 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from prometheus_client import CollectorRegistry
+    from prometheus_client.metrics_core import Metric
 
     from alkstore_core._attempts.handler_types import CallNext
     from alkstore_core.jobs import JobHandle
     from alkstore_core.values import StreamEvent
-
-Family = tuple[str, str, str]
-"""The name, description and type of a metric."""
-Series = tuple[Family, str, tuple[tuple[str, str], ...]]
-"""A metric, and the name and labels of one of its samples."""
 
 BUCKETS: Final = (0.005, 0.025, 0.1, 0.5, 1.0, 5.0, 15.0, 60.0, 300.0, 900.0)
 """Histogram bucket bounds in seconds, for handlers that take from 5 ms to 15 minutes."""
@@ -167,22 +161,3 @@ class WorkerMetrics:
         attempt = attempt_under_way.get()
         if attempt and (failed := sum(each.kind == "failed" for each in attempt.steps)):
             self._failed_steps.labels(*labels).inc(failed)
-
-
-def snapshot() -> list[tuple[Family, list[tuple[str, dict[str, str], float]]]]:
-    """Return the samples of the default registry and of those that have a `WorkerMetrics`."""
-    families = {f.name: f for registry in (*registries, REGISTRY) for f in registry.collect()}
-    return [
-        ((f.name, f.documentation, f.type), [(s.name, s.labels, float(s.value)) for s in f.samples])
-        for f in families.values()
-    ]
-
-
-def text_of(values: Iterable[tuple[Series, float]]) -> str:
-    """Return samples in the text format."""
-    families: dict[Family, Metric] = {}
-    for (family, name, labels), value in values:
-        if family not in families:
-            families[family] = Metric(*family)
-        families[family].add_sample(name, dict(labels), value)
-    return render(families.values())

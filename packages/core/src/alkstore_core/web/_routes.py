@@ -95,7 +95,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
     if actions:
         doing = Actions(store, pages, access)
         controls = Controls(store, pages, access)
-        conversations = Conversations(store, pages, access)
+        conversations = Conversations(store, access, jobs)
         groups = GroupPages(store, pages, access)
         routes += [
             post("/redrive", doing.redrive),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 from typing import TYPE_CHECKING, Final
 
 import click
@@ -74,11 +75,13 @@ def read(
         raise click.UsageError("--from and --consumer are mutually exclusive")
     if limit is None and not follow:
         limit = PAGE
-    reading = _read(url, name, first, consumer, limit, follow=follow, as_json=as_json)
+    reading = functools.partial(
+        _read, url, name, first, consumer, limit, follow=follow, as_json=as_json
+    )
     if follow:
-        run_until_stopped(lambda _: reading)
+        run_until_stopped(lambda _: reading())
     else:
-        asyncio.run(reading)
+        asyncio.run(reading())
 
 
 @stream.command()

@@ -10,6 +10,7 @@ from starlette.exceptions import HTTPException
 from alkstore_core._job_records.ids import digest
 from alkstore_core._store.records import Records, record
 from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._actions.sending import MessageRefusedError, awaited_topics, send_message
 from alkstore_core.payload import decode_payload
@@ -19,25 +20,31 @@ from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.job_history import awaited_signals
-from alkstore_core.web._views.jobs import JobPages
 
 if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.web._access import Visit
+    from alkstore_core.store import Store
+    from alkstore_core.web._access import Access, Visit
+    from alkstore_core.web._views.jobs import JobPages
 
 _SENT_TTL: Final = 7 * 86_400
 _NAMED: Final = 3
 """How many awaited topics the notice names. They travel in its URL."""
 
 
-class Conversations(JobPages):
+class Conversations:
     """The endpoints of these forms. After a refusal, they show the form again with the reason."""
+
+    def __init__(self, store: Store, access: Access, jobs: JobPages) -> None:
+        self._store = store
+        self._access = access
+        self._jobs = jobs
 
     async def signal(self, request: Request, visit: Visit) -> Response:
         """Send a signal to a workflow."""
-        form, fleet = await own_form(request, self._access, visit), self._fleet
+        form, fleet = await own_form(request, self._access, visit), Fleet(self._store)
         name, value = (reading.field(form, each) or "" for each in ("name", "value"))
         ref = request.query_params.get("ref", "")
         details = await fleet.task_job(ref)
@@ -55,7 +62,7 @@ class Conversations(JobPages):
         except (CodecError, InvalidArgument) as error:
             status, problem = 400, str(error)
         unsent = {"name": name, "value": value, "problem": problem}
-        return await self.show(request, visit, status, signal=unsent)
+        return await self._jobs.show(request, visit, status, signal=unsent)
 
     async def message(self, request: Request, visit: Visit) -> Response:
         """Send a message to a workflow, as `alkstore send` does."""
@@ -76,10 +83,10 @@ class Conversations(JobPages):
             status, problem = 409, str(error)
         except (CodecError, InvalidArgument) as error:
             status, problem = 400, str(error)
-        if await self._fleet.task_job(ref) is None:
+        if await Fleet(self._store).task_job(ref) is None:
             raise HTTPException(status, f"Not sent, because {problem}. Topic {topic!r}: {value}")
         unsent = {"name": topic, "value": value, "problem": problem}
-        return await self.show(request, visit, status, message=unsent)
+        return await self._jobs.show(request, visit, status, message=unsent)
 
 
 def _decoded(value: str) -> object:
