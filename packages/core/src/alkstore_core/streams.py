@@ -105,6 +105,7 @@ class StreamHandle:
     async def read_from_consumer(self, consumer: str, limit: int) -> list[StreamEvent]:
         """Return up to `limit` events after the consumer's saved offset, in order."""
         request = requests.read_from_consumer(self._name, consumer, limit)
+        note_read(self._name, consumer)
         session = self._runtime.session()
         return await session.read_from(*request) if request.limit > 0 else []
 

@@ -226,7 +226,10 @@ def checking(desk, how="offset"):
     """Return a handler that writes only if the saved offset is before its event."""
 
     async def handle(number: int, event: StreamEvent):
-        is_new = how == "plain" and await desk.stream.get_offset("ledger") < event.offset
+        if how == "plain":
+            is_new = await desk.stream.get_offset("ledger") < event.offset
+        elif how == "plain events":
+            is_new = event in await desk.stream.read_from_consumer("ledger", 1)
         async with desk.store.transaction() as tx:
             if how == "offset":
                 is_new = await tx.get_offset_tx(*NAMES) < event.offset
@@ -240,7 +243,7 @@ def checking(desk, how="offset"):
     return handle
 
 
-@pytest.mark.parametrize("how", ["offset", "events", "plain"])
+@pytest.mark.parametrize("how", ["offset", "events", "plain", "plain events"])
 async def test_a_handler_that_checks_its_offset_is_retried(desk, first, clock, how):
     """As in 0.9, the work after the commit is repeated, and the write is not."""
     async with desk.running(checking(desk, how)):
