@@ -19,7 +19,7 @@ from alkstore_localstores._commands import files as cli_files
 from alkstore_localstores._commands import kv as cli_kv
 from alkstore_localstores._commands import queue as cli_queue
 from alkstore_localstores._commands.output import show_error
-from alkstore_localstores._platform import check_platform
+from alkstore_localstores._storage.process_locks import check_platform
 from alkstore_localstores.errors import INVALID_INPUT, LocalStoreError
 
 if TYPE_CHECKING:

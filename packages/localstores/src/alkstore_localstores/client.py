@@ -146,7 +146,7 @@ class LocalHttpQueue(Queue):
         await self._ask(protocol.read_null, "send", message=payload)
 
     async def _send_many(self, payloads: list[Payload]) -> list[SendOutcome]:
-        return await self._ask_batch(protocol.read_sent, "sendBatch", messages=payloads)
+        return await self._ask(protocol.read_sent, "sendBatch", messages=payloads)
 
     async def _receive(self, max_messages: int) -> list[QueueMessage]:
         return await self._ask(protocol.read_messages, "receive", maxMessages=max_messages)
@@ -155,7 +155,7 @@ class LocalHttpQueue(Queue):
         await self._ask(protocol.read_null, "ack", receipt=receipt)
 
     async def _ack_many(self, receipts: list[str]) -> list[AckOutcome]:
-        return await self._ask_batch(protocol.read_acked, "ackBatch", receipts=receipts)
+        return await self._ask(protocol.read_acked, "ackBatch", receipts=receipts)
 
     async def _nack(self, receipt: str) -> None:
         await self._ask(protocol.read_null, "nack", receipt=receipt)
@@ -172,18 +172,10 @@ class LocalHttpQueue(Queue):
         try:
             return read(answer)
         except ValueError as error:
-            raise self._unknown(operation, f"invalid response: {error}") from error
-
-    async def _ask_batch(
-        self, read: Callable[[Any], list[T]], operation: protocol.Operation, **fields: Any
-    ) -> list[T]:
-        answer = await self._request(operation, fields)
-        try:
-            return read(answer)
-        except ValueError as error:
-            raise LocalStoreError(
-                QUEUE_BATCH_RESPONSE_INVALID, f"invalid response: {error}"
-            ) from error
+            reason = f"invalid response: {error}"
+            if operation in {"sendBatch", "ackBatch"}:
+                raise LocalStoreError(QUEUE_BATCH_RESPONSE_INVALID, reason) from error
+            raise self._unknown(operation, reason) from error
 
     async def _request(self, operation: protocol.Operation, fields: dict[str, Any]) -> Any:
         """Send one request and return the decoded JSON response."""

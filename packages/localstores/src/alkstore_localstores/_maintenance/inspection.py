@@ -14,8 +14,13 @@ from alkstore_localstores._storage.files import unix_milliseconds
 from alkstore_localstores._storage.formats import COMPILER, KV, QUEUE
 from alkstore_localstores._storage.holders import refuse_live, siblings
 from alkstore_localstores._storage.opening import real_name
-from alkstore_localstores._storage.probe import WAL_HEADER, has_schema, read_marker, readable
-from alkstore_localstores.errors import BINDING_SETUP_FAILED, LocalStoreError
+from alkstore_localstores._storage.probe import (
+    WAL_HEADER,
+    has_schema,
+    read_marker,
+    readable,
+    refused,
+)
 
 if TYPE_CHECKING:
     from alkstore_localstores._storage.formats import Format
@@ -75,11 +80,10 @@ def inspect_file(path: str | os.PathLike[str]) -> Inspection:
     """
     file = real_name(os.path.abspath(os.fsdecode(path)))  # noqa: PTH100
     if not os.path.isfile(file):  # noqa: PTH113
-        raise LocalStoreError(
-            BINDING_SETUP_FAILED,
+        raise refused(
+            file,
             f"{file} does not exist or is not a file",
-            context={"file": file},
-            hint=f"pass the path of {KV.file} or {QUEUE.file} in the store's directory",
+            f"pass the path of {KV.file} or {QUEUE.file} in the store's directory",
         )
     refuse_live(file)
     sidecars = {name: os.stat(name).st_size for name in siblings(file)}  # noqa: PTH116
@@ -87,9 +91,7 @@ def inspect_file(path: str | os.PathLike[str]) -> Inspection:
         with readable(file) as connection:
             return _inspect(file, connection, sidecars)
     except (sqlite3.Error, OSError) as error:
-        raise LocalStoreError(
-            BINDING_SETUP_FAILED, f"{file} cannot be read: {error}", context={"file": file}
-        ) from error
+        raise refused(file, f"{file} cannot be read: {error}") from error
 
 
 def _inspect(file: str, connection: sqlite3.Connection, sidecars: dict[str, int]) -> Inspection:
@@ -127,8 +129,6 @@ def _format_of(file: str, connection: sqlite3.Connection) -> Format:
         if marker == (format_.marker,):
             return format_
     found = "no format marker" if marker is None else f"the format {marker[0]!r}"
-    raise LocalStoreError(
-        BINDING_SETUP_FAILED,
-        f"{file} has {found}; the supported formats are {KV.marker!r} and {QUEUE.marker!r}",
-        context={"file": file},
+    raise refused(
+        file, f"{file} has {found}; the supported formats are {KV.marker!r} and {QUEUE.marker!r}"
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_localstores._queue.messages import (
@@ -33,7 +34,8 @@ async def send_in_requests(
         check_in_batch(payload)
         return payload
 
-    return await _in_requests(values, prepare, request, _rejected, _unknown)
+    rejected, unknown = partial(SendOutcome, "rejected"), partial(SendOutcome, "unknown")
+    return await _in_requests(values, prepare, request, rejected, unknown)
 
 
 async def ack_in_requests(
@@ -45,15 +47,16 @@ async def ack_in_requests(
         check_receipt(receipt)
         return receipt
 
-    return await _in_requests(receipts, prepare, request, _failed, _failed)
+    failed = partial(AckOutcome, "failed")
+    return await _in_requests(receipts, prepare, request, failed, failed)
 
 
 async def _in_requests(
     inputs: Iterable[Any],
     prepare: Callable[[Any], Item],
     request: Callable[[list[Item]], Awaitable[Sequence[Outcome]]],
-    refused: Callable[[LocalStoreError], Outcome],
-    unanswered: Callable[[LocalStoreError], Outcome],
+    refused: Callable[[str, str], Outcome],
+    unanswered: Callable[[str, str], Outcome],
 ) -> list[Outcome]:
     outcomes: dict[int, Outcome] = {}
     items: dict[int, Item] = {}
@@ -62,7 +65,7 @@ async def _in_requests(
         try:
             items[count] = prepare(value)
         except LocalStoreError as error:
-            outcomes[count] = refused(error)
+            outcomes[count] = refused(error.code, error.message)
     places = list(items)
     for start in range(0, len(places), BATCH_LIMIT):
         part = places[start : start + BATCH_LIMIT]
@@ -72,7 +75,7 @@ async def _in_requests(
         except LocalStoreError as error:
             # Mark only this request's items as failed. Keep the outcomes of earlier requests, and
             # still send the later requests.
-            outcomes.update(dict.fromkeys(part, unanswered(error)))
+            outcomes.update(dict.fromkeys(part, unanswered(error.code, error.message)))
         else:
             outcomes.update(zip(part, answer, strict=True))
     return [outcomes[place] for place in range(1, count + 1)]
@@ -85,15 +88,3 @@ def _check_length(answer: Sequence[Any], expected: int) -> None:
             f"the response has {len(answer)} outcomes for {expected} items, so they cannot be "
             "matched",
         )
-
-
-def _rejected(error: LocalStoreError) -> SendOutcome:
-    return SendOutcome("rejected", error.code, error.message)
-
-
-def _unknown(error: LocalStoreError) -> SendOutcome:
-    return SendOutcome("unknown", error.code, error.message)
-
-
-def _failed(error: LocalStoreError) -> AckOutcome:
-    return AckOutcome("failed", error.code, error.message)

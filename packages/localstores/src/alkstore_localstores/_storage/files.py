@@ -13,10 +13,10 @@ from alkstore_core.errors import DatabaseError
 from alkstore_core.sql.drivers.group_commit import Runner
 from alkstore_core.sql.op import Mode
 from alkstore_core.support.spawning import start_task
-from alkstore_localstores._platform import check_platform
 from alkstore_localstores._storage.drivers import BUSY_SECONDS
 from alkstore_localstores._storage.formats import COMPILER
 from alkstore_localstores._storage.opening import Opener
+from alkstore_localstores._storage.process_locks import check_platform
 from alkstore_localstores.errors import BINDING_SETUP_FAILED, INVALID_INPUT, LocalStoreError
 
 if TYPE_CHECKING:

@@ -204,9 +204,7 @@ def _lock(descriptor: int, kind: int, *, length: int = 1) -> bool:
 
 
 def _is_at(descriptor: int, path: str) -> bool:
-    held = os.fstat(descriptor)
     try:
-        named = os.stat(path)  # noqa: PTH116
+        return os.path.samestat(os.fstat(descriptor), os.stat(path))  # noqa: PTH116
     except FileNotFoundError:
         return False
-    return (held.st_dev, held.st_ino) == (named.st_dev, named.st_ino)

@@ -23,7 +23,10 @@ _PROCESSES = Path("/proc")
 
 def refuse_live(database: str) -> None:
     """Raise `LocalStoreError` if any process has the database open, or if we cannot tell."""
-    _need_linux()
+    if not guard.SUPPORTED:
+        raise LocalStoreError(
+            OPERATION_NOT_SUPPORTED, "checking whether a store is in use is supported only on Linux"
+        )
     with registry.OPENING:
         if registry.is_noted(database):
             raise _in_use(database, [os.getpid()])
@@ -90,10 +93,3 @@ def _in_use(database: str, processes: list[int]) -> LocalStoreError:
         context={"file": database, "processes": processes},
         hint="stop everything that uses the store, containers included",
     )
-
-
-def _need_linux() -> None:
-    if not guard.SUPPORTED:
-        raise LocalStoreError(
-            OPERATION_NOT_SUPPORTED, "checking whether a store is in use is supported only on Linux"
-        )

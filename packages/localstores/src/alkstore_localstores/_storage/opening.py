@@ -17,11 +17,7 @@ from alkstore_localstores._storage.drivers import BUSY_SECONDS, retry_while_busy
 from alkstore_localstores._storage.formats import COMPILER, SET_MARKER
 from alkstore_localstores._storage.probe import has_schema, probe, refused
 from alkstore_localstores._storage.process_locks import opening_lock
-from alkstore_localstores.errors import (
-    BINDING_SETUP_FAILED,
-    LOCAL_FILESYSTEM_ERROR,
-    LocalStoreError,
-)
+from alkstore_localstores.errors import LOCAL_FILESYSTEM_ERROR, LocalStoreError
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -286,6 +282,4 @@ def _as_setup_errors(path: str) -> Iterator[None]:
             hint="use a writable directory on a local disk with free space",
         ) from error
     except Exception as error:
-        raise LocalStoreError(
-            BINDING_SETUP_FAILED, f"{path} cannot be opened: {error}", context={"file": path}
-        ) from error
+        raise refused(path, f"{path} cannot be opened: {error}") from error

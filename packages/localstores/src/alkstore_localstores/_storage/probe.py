@@ -105,13 +105,11 @@ def readable(path: str) -> Iterator[sqlite3.Connection]:
 
     """
     with _name(path) as (name, options):
-        connection = sqlite3.connect(f"file:{quote(name)}?{options}", uri=True, timeout=0)
-        try:
-            connection.isolation_level = None
+        uri = f"file:{quote(name)}?{options}"
+        connection = sqlite3.connect(uri, uri=True, timeout=0, isolation_level=None)
+        with contextlib.closing(connection):
             connection.execute("BEGIN")
             yield connection
-        finally:
-            connection.close()
 
 
 def has_schema(connection: Connection, path: str, format_: Format) -> bool:
@@ -266,7 +264,7 @@ def _state(path: str) -> list[tuple[int, int] | None]:
     return states
 
 
-def refused(path: str, message: str, hint: str) -> LocalStoreError:
+def refused(path: str, message: str, hint: str | None = None) -> LocalStoreError:
     """Return the error for a file that cannot be opened as a store."""
     return LocalStoreError(BINDING_SETUP_FAILED, message, context={"file": path}, hint=hint)
 

@@ -8,6 +8,8 @@ import time
 from typing import TYPE_CHECKING
 
 from alkstore_core.sql.drivers.dbapi import retry_pause
+from alkstore_core.support.platforms import WINDOWS
+from alkstore_localstores.errors import OPERATION_NOT_SUPPORTED, LocalStoreError
 
 # Windows has no `fcntl`. The stores refuse to open there, but they must be importable.
 with contextlib.suppress(ImportError):
@@ -15,6 +17,13 @@ with contextlib.suppress(ImportError):
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+
+
+def check_platform() -> None:
+    """Raise `OPERATION_NOT_SUPPORTED` on Windows, which lacks these locks and Unix sockets."""
+    if WINDOWS:
+        message = "the local stores do not run on Windows: use WSL or a Linux container"
+        raise LocalStoreError(OPERATION_NOT_SUPPORTED, message)
 
 
 @contextlib.contextmanager

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from starlette.applications import Starlette
 from starlette.exceptions import HTTPException
+from starlette.requests import ClientDisconnect
 from starlette.responses import Response
 from starlette.routing import Route
 
@@ -56,10 +57,6 @@ def create_app(owner: QueueOwner) -> Starlette:
     return app
 
 
-class _GoneError(Exception):
-    """The client disconnected before sending its whole request, so there is nothing to do."""
-
-
 class _Queues:
     """Handles `POST /queues/<resource>`. It reads the ASGI scope directly, for speed."""
 
@@ -69,8 +66,8 @@ class _Queues:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         try:
             response = await self._answer(scope, receive)
-        except _GoneError:
-            return
+        except ClientDisconnect:
+            return  # The client left before sending its whole request, so there is nothing to do.
         except LocalStoreError as error:
             response = error_response(error)
         await response(scope, receive, send)
@@ -148,7 +145,7 @@ async def _read_body(receive: Receive) -> bytes | None:
     while True:
         message = await receive()
         if message["type"] == "http.disconnect":
-            raise _GoneError
+            raise ClientDisconnect
         part = message.get("body", b"")
         size += len(part)
         if size <= protocol.BODY_LIMIT:

@@ -10,8 +10,8 @@ import shutil
 from pathlib import Path
 from typing import Any, Final, Self
 
-from alkstore_localstores._platform import check_platform
 from alkstore_localstores._storage.opening import make_directory, sync_directory
+from alkstore_localstores._storage.process_locks import check_platform
 from alkstore_localstores.errors import (
     BINDING_SETUP_FAILED,
     INVALID_INPUT,
@@ -62,16 +62,8 @@ class StateDirectory:
                 INVALID_INPUT, f"{name!r} is not a valid path: it contains a NUL character"
             )
         self.path = Path(name).absolute()
-
-    @property
-    def tokens(self) -> Path:
-        """The directory of token files."""
-        return self.path / TOKENS
-
-    @property
-    def socket(self) -> Path:
-        """The path of the running server's control socket."""
-        return self.path / SOCKET
+        self.tokens = self.path / TOKENS
+        self.socket = self.path / SOCKET
 
     def owned(self, resource: str) -> Path:
         """Return a queue's directory."""
