@@ -15,9 +15,8 @@ from celery.utils.functional import _regen
 from kombu.utils.encoding import bytes_to_str
 
 from alkstore_celery._background import log
-from alkstore_celery._chords import Chord, Progress
+from alkstore_celery._chords import Chord, HeldResult, Progress, StateChangedError, held_results
 from alkstore_celery._database import HasDatabase, retryable
-from alkstore_celery._held_results import HeldResult, StateChangedError, held_results
 from alkstore_celery._results import ResultBackend, from_json, to_json, ttl_of
 
 if TYPE_CHECKING:

@@ -7,6 +7,7 @@ import contextlib
 import math
 import time
 import uuid
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
 
@@ -20,9 +21,37 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from alkstore_core import Store
+    from alkstore_core.extensions import Entry
 
 LEASE_S: Final = 10
 """How long a killed process keeps others from sending a chord's body to another broker."""
+
+held_results: Final[ContextVar[list[HeldResult] | None]] = ContextVar("held_results", default=None)
+"""If set, a result is added to this list, for the caller to write in its transaction."""
+
+
+class StateChangedError(Exception):
+    """A result would replace a stored state that has not been decoded. It carries both.
+
+    A stored success must be kept, but only the application's serializer can recognize one, and it
+    must not run in the transaction.
+    """
+
+
+@attrs.define(eq=False)
+class HeldResult:
+    """A header task's encoded result, which commits together with its effect on the chord."""
+
+    name: str
+    value: Any
+    ttl: int | None
+    old: Entry | None = None
+    """The stored state that the result may replace."""
+
+    async def write(self, tx: Any) -> None:
+        """Replace `old`. If another state is stored, raise `StateChangedError`."""
+        if not await values(tx).swap(self.name, self.old, self.value, self.ttl):
+            raise StateChangedError(self, await values(tx).get(self.name))
 
 
 @attrs.define

@@ -82,6 +82,7 @@ class Leases:
     def __init__(self, background: Background, timeout: int, settled: Callable[[], None]) -> None:
         self.unsettled: set[Lease] = set()
         self._background = background
+        self._store = background.store
         self._timeout = timeout
         self._settled = settled
         self._held: dict[int, Lease] = {}
@@ -133,7 +134,7 @@ class Leases:
         """
         if lease not in self.unsettled:
             return False
-        store, tries = self._background.store, 0
+        tries = 0
 
         async def delete() -> bool:
             nonlocal tries
@@ -143,12 +144,12 @@ class Leases:
             tries += 1
             if await lease.delete((handle := lease.handle).ack()):
                 return True
-            queue = store.queue(handle.job.queue)
+            queue = self._store.queue(handle.job.queue)
             job = await queue.get_job(handle.job.id)
             if job is None or job.payload != handle.job.payload:
                 # If an earlier try may have committed, rather run the task twice than never.
                 return lease.may_be_deleted or job is not None
-            is_claimed = job.standing(await store.now()) == "processing"
+            is_claimed = job.standing(await self._store.now()) == "processing"
             if is_claimed and job.worker_id != handle.job.worker_id:
                 return False
             self._acked_late.append(_key(handle))
@@ -157,9 +158,7 @@ class Leases:
         self.unsettled.discard(lease)
         self._settled()
         try:
-            is_ours = await retry_until_done(
-                self._background.store, "acknowledge a message", delete
-            )
+            is_ours = await retry_until_done(self._store, "acknowledge a message", delete)
         except BaseException:
             self.settle(lease, Outcome.RELEASE)
             raise
@@ -171,15 +170,13 @@ class Leases:
         """Return the unacknowledged messages to their queues, and save every pending outcome."""
         for lease in list(self.unsettled):
             self.settle(lease, Outcome.RELEASE)
-        await retry_until_done(self._background.store, "acknowledge messages", self._save)
+        await retry_until_done(self._store, "acknowledge messages", self._save)
 
     async def _run(self) -> None:
         while True:
             wait = self._renew_at - time.monotonic() if self._held else None
             await self._changed.wait(wait, linger=LINGER_S)
-            await retry_until_done(
-                self._background.store, "renew or acknowledge messages", self._update
-            )
+            await retry_until_done(self._store, "renew or acknowledge messages", self._update)
 
     async def _update(self) -> None:
         if (now := time.monotonic()) >= self._renew_at:
@@ -223,7 +220,7 @@ class Leases:
         groups = defaultdict(list)
         for lease in leases:
             groups[lease.handle.job.queue].append(lease)
-        return [(self._background.store.queue(name), group) for name, group in groups.items()]
+        return [(self._store.queue(name), group) for name, group in groups.items()]
 
 
 def _key(handle: JobHandle) -> tuple[int, int]:

@@ -66,12 +66,16 @@ def from_payload(payload: bytes) -> Message | None:
     return None
 
 
+def header_of(message: Message, name: str) -> object:
+    """Return a header of a message, or `None` if it is missing or the headers are malformed."""
+    headers = message.get("headers")
+    return headers.get(name) if isinstance(headers, dict) else None
+
+
 def task_id_of(message: Message) -> str | None:
     """Return the id of a message's task, if it has one."""
-    headers = message.get("headers")
-    found = headers.get("id") if isinstance(headers, dict) else None
     # Message protocol 1 has the id in its body, and in this property.
-    found = found or message["properties"].get("correlation_id")
+    found = header_of(message, "id") or message["properties"].get("correlation_id")
     return found if isinstance(found, str) else None
 
 

@@ -18,8 +18,8 @@ from kombu.utils.functional import retry_over_time
 from alkstore_celery import _outages as outages
 from alkstore_celery import _transactions as transactions
 from alkstore_celery import _uncommitted as uncommitted
+from alkstore_celery._chords import HeldResult, held_results
 from alkstore_celery._database import SCHEME, Database, UnavailableError, values
-from alkstore_celery._held_results import HeldResult, held_results
 from alkstore_celery._stored_names import RESULT_PREFIX
 from alkstore_core import Store
 from alkstore_core.extensions import prune_expired, shown_url

@@ -14,7 +14,7 @@ from kombu.serialization import loads
 
 from alkstore_celery._background import log
 from alkstore_celery._database import values
-from alkstore_celery._messages import task_id_of
+from alkstore_celery._messages import header_of, task_id_of
 from alkstore_celery._stored_names import (
     CANCELLED_FIELD,
     LAST_REVOKE_KEY,
@@ -100,7 +100,7 @@ async def find(store: Store, prefix: str, claimed: list[tuple[Job, Message]]) ->
     """Return the job ids of the messages that are revoked."""
     wanted = []
     for job, message in claimed:
-        keys = _keys(prefix, stamps) if (stamps := _header(message, "stamps")) else []
+        keys = _keys(prefix, stamps) if (stamps := header_of(message, "stamps")) else []
         if (id_ := task_id_of(message)) is not None:
             keys += _key(prefix, None, id_), _key(job.queue, None, id_, REVOKED_IN_QUEUE_PREFIX)
         wanted += [(key, job, message) for key in keys]
@@ -131,16 +131,11 @@ def _covers(revoke: Entry, job: Job, message: Message) -> bool:
 
 
 def _redriven_at(message: Message) -> float:
-    return at if isinstance(at := _header(message, REDRIVEN_FIELD), float) else 0
+    return at if isinstance(at := header_of(message, REDRIVEN_FIELD), float) else 0
 
 
 def _until(revoke: Entry) -> float:
     return float(revoke.value[0] if isinstance(revoke.value, list) else revoke.value)
-
-
-def _header(message: Message, name: str) -> object:
-    headers = message.get("headers")
-    return headers.get(name) if isinstance(headers, dict) else None
 
 
 def _keys(prefix: str, marks: object) -> list[str]:
