@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import threading
 import weakref
 from typing import TYPE_CHECKING, Generic, Self, TypeVar, final
@@ -11,7 +10,7 @@ from typing import TYPE_CHECKING, Generic, Self, TypeVar, final
 from alkstore_core.support.durations import (
     optional_seconds,
 )
-from alkstore_core.support.spawning import start_task
+from alkstore_core.support.spawning import call_on, start_task
 from alkstore_core.values import StreamEvent, Wake
 
 if TYPE_CHECKING:
@@ -38,13 +37,11 @@ class _Pending(Generic[T]):
     def __init__(self, receive: Callable[[], Coroutine[Any, Any, T | None]]) -> None:
         self._receive = receive
         self._task: asyncio.Task[T | None] | None = None
-        self._loop: asyncio.AbstractEventLoop | None = None
 
     async def wait(self, seconds: float | None) -> bool:
         """Start a `recv` if none is pending, and return whether it finishes within `seconds`."""
-        self._loop = asyncio.get_running_loop()
         if self._task is None:
-            self._task = start_task(self._receive(), self._loop)
+            self._task = start_task(self._receive())
         done, _ = await asyncio.wait((self._task,), timeout=seconds)
         return bool(done)
 
@@ -59,9 +56,8 @@ class _Pending(Generic[T]):
 
     def forget(self) -> None:
         """Cancel the pending `recv` call. The garbage collector may call this from any thread."""
-        if self._task is not None and self._loop is not None:
-            with contextlib.suppress(RuntimeError):
-                self._loop.call_soon_threadsafe(self._task.cancel)
+        if (task := self._task) is not None:
+            call_on(task.get_loop(), task.cancel)
 
 
 class SyncReceiver(Generic[T]):
