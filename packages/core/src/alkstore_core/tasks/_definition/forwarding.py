@@ -137,7 +137,28 @@ class _Source:
         return any(_is_bound(call.func, self.scope, inner) for call in calls)
 
     def indexes_star(self) -> bool:
-        return _indexes(self.node, self._uses_of(self.star), self.parents)
+        """Return whether the wrapper indexes or unpacks `args` without checking its length."""
+
+        def always_runs(each: ast.AST) -> bool:
+            parent = self.parents[each]
+            is_branch = isinstance(parent, ast.If | ast.IfExp) and each is not parent.test
+            is_handler = isinstance(parent, ast.ExceptHandler)
+            return parent is self.node or (not (is_branch or is_handler) and always_runs(parent))
+
+        uses = self._uses_of(self.star)
+        tests = ast.If | ast.IfExp | ast.BoolOp | ast.UnaryOp
+        guarded = any(
+            isinstance(use, tests) or (isinstance(use, ast.Call) and _name(use.func) == "len")
+            for use in uses
+        ) or any(
+            isinstance(each, ast.ExceptHandler) and "IndexError" in ast.dump(each)
+            for each in ast.walk(self.node)
+        )
+        return not guarded and any(
+            (isinstance(use, ast.Subscript) and isinstance(use.slice, ast.Constant))
+            or (isinstance(use, ast.Assign) and isinstance(use.targets[0], ast.Tuple))
+            for use in filter(always_runs, uses)
+        )
 
     def annotations(self) -> tuple[tuple[str, str], ...]:
         return tuple((a.arg, ast.unparse(a.annotation)) for a in self.named if a.annotation)
@@ -195,6 +216,10 @@ def _name(node: ast.AST | None) -> str:
     return node.id if isinstance(node, ast.Name) else ""
 
 
+def _called_name(call: ast.Call) -> str:
+    return _name(call.func) or getattr(call.func, "attr", "")
+
+
 def _is_star(node: ast.AST, name: str | None) -> bool:
     return isinstance(node, ast.Starred) and _name(node.value) == name
 
@@ -215,7 +240,7 @@ def _shape(call: ast.Call, kept: set[str], star: str | None, stars: str | None) 
 def _only_reads(parent: ast.AST) -> bool:
     """Return whether the expression `parent` uses `kwargs` without modifying it."""
     if isinstance(parent, ast.Call):
-        return (_name(parent.func) or getattr(parent.func, "attr", "")) in _READERS
+        return _called_name(parent) in _READERS
     if isinstance(parent, ast.Attribute):
         return parent.attr in _READERS
     if isinstance(parent, ast.Subscript):
@@ -229,37 +254,9 @@ def _escapes(name: ast.Name, parent: ast.AST, scope: dict[str, Any], inner: Any)
     """Check whether the inner function is handed to other code, which may call it differently."""
     if scope.get(name.id) is not inner or isinstance(parent, ast.Attribute):
         return False
-    return not isinstance(parent, ast.Call) or (
-        parent.func is not name and _name(parent.func) != "wraps" and not _is_wraps(parent.func)
-    )
-
-
-def _is_wraps(node: ast.AST) -> bool:
-    return isinstance(node, ast.Attribute) and node.attr == "wraps"
-
-
-def _indexes(node: _Function, uses: list[ast.AST], parents: dict[ast.AST, ast.AST]) -> bool:
-    """Return whether the wrapper indexes or unpacks `args` without checking its length."""
-
-    def always_runs(each: ast.AST) -> bool:
-        parent = parents[each]
-        is_branch = isinstance(parent, ast.If | ast.IfExp) and each is not parent.test
-        is_handler = isinstance(parent, ast.ExceptHandler)
-        return parent is node or (not is_branch and not is_handler and always_runs(parent))
-
-    tests = ast.If | ast.IfExp | ast.BoolOp | ast.UnaryOp
-    guarded = any(
-        isinstance(use, tests) or (isinstance(use, ast.Call) and _name(use.func) == "len")
-        for use in uses
-    ) or any(
-        isinstance(each, ast.ExceptHandler) and "IndexError" in ast.dump(each)
-        for each in ast.walk(node)
-    )
-    return not guarded and any(
-        (isinstance(use, ast.Subscript) and isinstance(use.slice, ast.Constant))
-        or (isinstance(use, ast.Assign) and isinstance(use.targets[0], ast.Tuple))
-        for use in filter(always_runs, uses)
-    )
+    if not isinstance(parent, ast.Call):
+        return True
+    return parent.func is not name and _called_name(parent) != "wraps"
 
 
 def _returns(node: _Function, calls: list[ast.Call], uses: list[tuple[ast.Name, ast.AST]]) -> bool:
