@@ -70,13 +70,11 @@ async def uncounted_failures(store: Store, dead: int = 0) -> str:
             "Celery tasks that raise are dead jobs only if their workers have keep_finished; "
             "otherwise only the failure rates of tasks and the charts count them"
         )
+    if dead < MOST_COUNTED:
+        return ""
     return (
-        ""
-        if dead < MOST_COUNTED
-        else (
-            f"dead counts include only {MOST_COUNTED:,} failed Celery tasks per queue; "
-            "`alkstore search --state dead --count` counts all"
-        )
+        f"dead counts include only {MOST_COUNTED:,} failed Celery tasks per queue; "
+        "`alkstore search --state dead --count` counts all"
     )
 
 

@@ -105,10 +105,9 @@ async def read_details(
     for position, keys in zip(positions, names, strict=True):
         offset, lock = position.offset, held.get(keys.lock)
         report, pause = report_in(stored.get(keys.report)), pause_in(stored.get(keys.control))
-        is_blocked = report and (
-            report.is_blocked(offset)
-            or (lock and lock.token == report.token and report.retries_despite(offset))
-        )
+        current = report if report and lock and lock.token == report.token else None
+        is_retrying = current and current.retries_despite(offset)
+        is_blocked = is_retrying or (report and report.is_blocked(offset))
         failure = report.failure if report and is_blocked else None
         lag, is_exact, oldest = lags[offset]
         found.append(
@@ -120,9 +119,7 @@ async def read_details(
                 lag_is_exact=is_exact,
                 state=_state(report, pause, lock, is_blocked=failure is not None),
                 worker=lock.owner if lock else report.worker if report else None,
-                started_at=report.started_at
-                if report and lock and lock.token == report.token
-                else None,
+                started_at=current.started_at if current else None,
                 advanced_at=report.advanced_at if report else None,
                 oldest_unread_at=oldest,
                 paused_at=pause.since if pause else None,

@@ -392,9 +392,8 @@ class Limiter:
         if self._free_starts(starts) > 0:
             return None, RECHECK_S
         wait = min(min(starts).time - now, 0) + self._window()
-        return monotonic_now + wait, RECHECK_S if any(
-            entry.time > now for entry in starts
-        ) else None
+        is_unconfirmed = any(entry.time > now for entry in starts)
+        return monotonic_now + wait, RECHECK_S if is_unconfirmed else None
 
     async def _read(self) -> Usage:
         return await current_usage(self._records, await self._records.get(self._limits.key))

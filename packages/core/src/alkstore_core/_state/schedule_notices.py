@@ -52,11 +52,12 @@ class Notices(NamedTuple):
 
     def is_ahead(self, seconds: int) -> bool:
         """Return whether a schedule may have been written more than `seconds` in the future."""
-        return any(_time(each) + _RENEW_S > each.read_at + seconds for each in self.readings[-1:])
+        latest = self.readings[-1:]
+        return any(int(each.value) + _RENEW_S > each.read_at + seconds for each in latest)
 
     async def renew(self, records: Records, now: int) -> None:
         """Store a clock reading unless there is a recent one."""
-        if all(_time(each) + _RENEW_S <= now for each in self.readings[-1:]):
+        if all(int(each.value) + _RENEW_S <= now for each in self.readings[-1:]):
             await (await records.writer()).put_records((clock_reading(now),))
 
     async def trim(self, records: Records, *, keep_latest: bool) -> None:
@@ -65,7 +66,3 @@ class Notices(NamedTuple):
             (each.key, each.version) for each in self.readings[: -1 if keep_latest else None]
         ]
         await records.discard(versions)
-
-
-def _time(reading: StoredRecord) -> int:
-    return int(reading.value)
