@@ -32,7 +32,7 @@ AREAS = {
     ],
     "parsers": [
         "alkstore_core/_policy/interval.py",
-        "alkstore_core/_state/cron.py",
+        "alkstore_core/_state/timetable.py",
         "alkstore_core/support/durations.py",
         "alkstore_core/support/sizes.py",
         "alkstore_core/support/times.py",

@@ -52,7 +52,7 @@ def warnings_of(refs, caplog):
     async def repeat(label, call):
         caplog.clear()
         # A process warns only once for each line that makes such a call.
-        with mock.patch("alkstore_core.support.places._reported", set()):
+        with mock.patch("alkstore_core.support.frames._reported", set()):
             ref = await call
         assert (refs[label], True) == (ref.id, ref.duplicate)
         return [each.event_name.removeprefix("alkstore.enqueue.") for each in caplog.records]

@@ -1,4 +1,4 @@
-"""Find the frames of threads and coroutines, and whose code they run."""
+"""Find the frames of threads and coroutines, whose code they run, and where that called us."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import traceback
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.support.logs import is_own
 from alkstore_core.support.native_threads import native
 
 if TYPE_CHECKING:
@@ -21,6 +22,8 @@ LIBRARIES: Final = tuple({sysconfig.get_path(name) for name in ("stdlib", "purel
 """The directories of installed code."""
 
 _gc_lock: Final = native("RLock")()
+
+_reported: Final[set[tuple[str, ...]]] = set()
 
 
 def module_of(frame: FrameType) -> str:
@@ -67,3 +70,18 @@ def _without_collections() -> Generator[None]:
         finally:
             if must_pause:
                 gc.enable()
+
+
+def caller_place() -> str:
+    """Return the file and line of the nearest caller outside alkstore."""
+    frame = sys._getframe(1)  # noqa: SLF001 - documented.
+    while frame.f_back is not None and is_own(module_of(frame)):
+        frame = frame.f_back
+    return f"{frame.f_code.co_filename}:{frame.f_lineno}"
+
+
+def is_first_at(place: str, *mistake: str) -> bool:
+    """Return true the first time that this process asks about a mistake at a place."""
+    is_first = (place, *mistake) not in _reported
+    _reported.add((place, *mistake))
+    return is_first
