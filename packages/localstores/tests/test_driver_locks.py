@@ -167,7 +167,7 @@ def test_racing_opens_on_mixed_drivers_lose_no_rows(tmp_path, path, spawn):
     """
     opened(spawn, "kv", "turso", tmp_path).kill()
     ours = [spawn("actor.py", "kv", DRIVERS[n % 2], tmp_path) for n in range(9)]
-    turso = [spawn("actor.py", "turso-multi", path) for _ in range(3)]
+    turso = [spawn("actor.py", "turso-locking", path) for _ in range(3)]
     kept = []
     for turn in range(25):
         names = [f"k:{turn}:{number}" for number in range(len(ours) + len(turso))]

@@ -144,6 +144,26 @@ async def test_a_store_works_again_after_running_out_of_descriptors(tmp_path, mo
         assert await kv.put("k", b"v", if_absent=True) is True
 
 
+async def test_a_busy_begin_that_opens_a_transaction_is_retried(tmp_path, path, monkeypatch):
+    """Turso does this when a program that ignores our lock is writing. Without a rollback, every
+    later write would fail, and the store would keep the lock.
+    """
+    execute, faults = TursoConnection.execute, [TursoError("database is locked", Fault.BUSY)]
+
+    def busy_once(connection, sql, parameters=()):
+        cursor = execute(connection, sql, parameters)
+        if sql == "BEGIN IMMEDIATE" and faults:
+            raise faults.pop()
+        return cursor
+
+    monkeypatch.setattr(files, "BUSY_SECONDS", 30)
+    async with LocalKv(tmp_path, driver="turso") as kv:
+        monkeypatch.setattr(TursoConnection, "execute", busy_once)
+        assert await kv.put("k", b"v", if_absent=True) is True
+        with access_lock(path, 1):
+            assert [] == faults
+
+
 @pytest.mark.parametrize("held", ["access", "opening"])
 async def test_closing_without_a_lock_changes_no_data_file(tmp_path, path, driver, snapshot, held):
     """A store is closed while another process is using or opening it. Closing does not checkpoint

@@ -3,12 +3,14 @@
 actor.py kv DRIVER DIRECTORY     a LocalKv; opened by "open"
 actor.py sqlite PATH             the plain sqlite3 module
 actor.py turso-multi PATH        pyturso, multi-process log
+actor.py turso-locking PATH      the same, under the lock that other programs must take
 actor.py turso-single PATH       pyturso, one process
 """
 
 import asyncio
 import contextlib
 import ctypes
+import fcntl
 import json
 import resource
 import signal
@@ -25,22 +27,28 @@ def say(kind, value) -> None:
 class Raw:
     """A plain database connection. Bytes are returned as text, so that they fit in JSON."""
 
-    def __init__(self, connect) -> None:
+    def __init__(self, connect, lock=contextlib.nullcontext) -> None:
         self._connect = connect
+        self._lock = lock
         self._connection = None
 
     def open(self) -> None:
         """Connect."""
-        self._connection = self._connect()
+        with self._lock():
+            self._connection = self._connect()
 
     def close(self) -> None:
         """Close the connection."""
-        connection, self._connection = self._connection, None
-        connection.close()
+        with self._lock():
+            try:
+                self._connection.close()
+            finally:
+                self._connection = None  # Turso releases its own locks when this is freed.
 
     def sql(self, statement, *parameters):
         """Execute and fetch."""
-        rows = self._connection.execute(statement, parameters).fetchall()
+        with self._lock():
+            rows = self._connection.execute(statement, parameters).fetchall()
         return [[v.decode() if isinstance(v, bytes) else v for v in row] for row in rows]
 
 
@@ -117,6 +125,14 @@ def limit_files(size) -> None:
     resource.setrlimit(resource.RLIMIT_FSIZE, (hard if size is None else size, hard))
 
 
+@contextlib.contextmanager
+def locked(path):
+    """Hold an exclusive `flock` on a file."""
+    with open(path, "a") as file:  # noqa: PTH123
+        fcntl.flock(file, fcntl.LOCK_EX)
+        yield
+
+
 def target(kind, *arguments):
     """Return the object whose methods the commands call."""
     if kind == "kv":
@@ -126,13 +142,15 @@ def target(kind, *arguments):
         return Raw(lambda: sqlite3.connect(path, isolation_level=None, timeout=5))
     import turso  # noqa: PLC0415 - as above
 
-    features = "multiprocess_wal" if kind == "turso-multi" else None
+    features = None if kind == "turso-single" else "multiprocess_wal"
 
     def connect():
         connection = turso.connect(path, experimental_features=features, isolation_level=None)
         connection.execute("PRAGMA busy_timeout=5000")
         return connection
 
+    if kind == "turso-locking":
+        return Raw(connect, lambda: locked(f"{path}-lock"))
     return Raw(connect)
 
 
