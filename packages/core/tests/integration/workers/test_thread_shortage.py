@@ -16,6 +16,7 @@ from alkstore_core.worker._loop.jobs import dispatcher
 from alkstore_core.worker._loop.jobs.slots import Slots
 from alkstore_core.worker._loop.streams import attempts
 from alkstore_core.worker._loop.threads import Threads
+from alkstore_core.worker._tasks import coordinator
 from alkstore_core.worker._tasks.execution import interruption
 from alkstore_mem import MemStore
 
@@ -112,8 +113,11 @@ async def test_a_waiting_job_has_not_started(app, line, gate, clock):
         await reaches(ref, state="succeeded", attempts=1)
 
 
-async def test_a_waiting_job_can_be_cancelled_or_expire(app, line, gate, clock):
-    """Neither job starts once the thread is free, although a later one does."""
+async def test_a_waiting_job_can_be_cancelled_or_expire(app, line, gate, clock, monkeypatch):
+    """Neither job starts once the thread is free."""
+    # The worker claims the job at each try, and can finish cancelling it only between two tries.
+    # The tries are a hundred times as frequent here, so the checks must be too.
+    monkeypatch.setattr(coordinator, "CHECK_S", coordinator.CHECK_S / 100)
     async with running(app):
         expiring = await line.form(expires=2)
         cancelled = await line.waiter.enqueue()
