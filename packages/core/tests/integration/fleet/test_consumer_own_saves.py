@@ -298,6 +298,24 @@ async def test_a_plain_save_does_not_make_a_rollback_final(desk, first, clock):
         await desk.has_handled(1, 2)
 
 
+@pytest.mark.parametrize("second", [saving, checking])
+async def test_an_earlier_rollback_does_not_make_a_save_final(desk, first, clock, caplog, second):
+    """The first attempt rolls back a final save. The second commits one that is not final."""
+
+    async def handle(number: int, event: StreamEvent):
+        await (second(desk) if desk.tried else saving(desk, "rollback"))(number, event)
+
+    async with desk.running(handle):
+        await desk.reaches(state="failing")
+        await wait_out(clock, LONG_S)
+        await until(lambda: len(desk.tried) >= 2)
+        await desk.reaches(state="failing", offset=first)
+        desk.errors.clear()
+        await wait_out(clock, LONG_S)
+        await desk.has_handled(1, 2)
+    assert (desk.tried, errors_after_commit(caplog)) == ([1, 1, 1, 2], [])
+
+
 @pytest.fixture
 def refusals(desk, monkeypatch):
     """The errors that the next reads of the offset raise, once the handler has been called."""
