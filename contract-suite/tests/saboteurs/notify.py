@@ -5,7 +5,6 @@ import asyncio
 from sabotage import Saboteur, core, primitive
 
 from alkstore_core import CodecError, PayloadTooLarge
-from alkstore_core.hub import Hub
 from alkstore_core.spi import Fired, Topic
 
 
@@ -46,12 +45,9 @@ def _kept_for_the_next(real, self, topic, *mark):
 
 def _handed_over(real, self):
     unread = self._pending is Fired.SIGNALLED
-    cells = [cell.cell_contents for cell in getattr(self._on_close, "__closure__", None) or ()]
+    hub, (topic, _) = self._on_close.func.__self__, self._on_close.args
     real(self)
-    hubs = [one for one in cells if type(one) is not Topic and isinstance(one, Hub)]
-    topics = [one for one in cells if isinstance(one, Topic) and one.kind == "channel"]
-    if unread and hubs and topics:
-        hub, topic = hubs[0], topics[0]
+    if unread and topic.kind == "channel":
 
         def fire():
             hub.fire(topic)
