@@ -50,6 +50,7 @@ if not __version__.startswith(("0.3.", "0.4.", "0.5.", "0.6.", "0.7.")):
     ALKSTORE["KEEP_LOGS"] = True
 TASK_OPTIONS = {
     "max_attempts": 2,
+    "at_most_once": False,
     "backoff": 1,
     "max_backoff": 9,
     "retry_on": (OSError,),

@@ -5,8 +5,8 @@
 CHECKOUT is a checkout of a commit listed in `releases.py`, in which `make dev` has been run.
 
 Record only the samples whose format or behaviour is new in the release, because all of them take
-10 MB. List those in `ADDED` or `CHANGED` in `releases.py`. The API, commands, settings and code are
-always recorded, and a probe of HTTP routes if its facts differ from the inherited ones.
+10 MB. List those in `ADDED` or `CHANGED` in `releases.py`. The API, commands, routes, settings and
+code are always recorded.
 
 For a new release, first copy `commands.json` from the previous one and add command lines to it.
 In a line, `{ref}` stands for the id of a finished job in `branches.sqlite`, and `{REF}` for
@@ -31,8 +31,6 @@ import subprocess
 import sys
 import tarfile
 import tempfile
-import tomllib
-import zipfile
 from functools import partial
 from importlib.metadata import distribution
 from pathlib import Path
@@ -53,7 +51,7 @@ from alkstore_sqlite import SqliteStore
 
 RELEASE = RELEASES[alkstore_core.__version__.rpartition(".")[0]]
 MODULES = {
-    "alkstore_core": "cli copying errors otel overview prometheus spi sql sync web worker",
+    "alkstore_core": "cli copying datadog errors otel overview prometheus spi sql sync web worker",
     "alkstore_contract": "harness",
     "alkstore_localstores": "",
     "alkstore_mem": "contract pytest_plugin testing",
@@ -199,23 +197,6 @@ def archive_code(checkout):
                     archive.add(file.locate(), str(file), filter=portable)
 
 
-def archive_engine(project, name, *, installed=False):
-    """Archive an example engine's source and, if `installed`, its requirements and entry points."""
-    with zipfile.ZipFile(RELEASE.directory / f"{name}.zip", "w", zipfile.ZIP_DEFLATED) as archive:
-        for source in sorted(project.glob("src/**/*.py")):
-            archive.write(source, source.relative_to(project / "src"))
-        if installed:
-            declared = tomllib.loads((project / "pyproject.toml").read_text())["project"]
-            metadata = [f"Name: {name}", f"Version: {declared['version']}"]
-            metadata += [f"Requires-Dist: {each}" for each in declared["dependencies"]]
-            points = []
-            for group, entries in declared["entry-points"].items():
-                points += [f"[{group}]", *map(" = ".join, entries.items())]
-            folder = f"{name}-{declared['version']}.dist-info"
-            archive.writestr(f"{folder}/METADATA", "\n".join(metadata))
-            archive.writestr(f"{folder}/entry_points.txt", "\n".join(points))
-
-
 def dump(pg_dump, url, name):
     """Save a Postgres database as SQL."""
     text = subprocess.check_output([pg_dump, "--inserts", "--no-owner", url], text=True)
@@ -316,13 +297,9 @@ async def record_kept(name, url):
 
 
 async def record_probe(probe, scratch):
-    """Record the facts about some HTTP routes, unless the release inherits the same ones."""
-    name = probe.__name__
-    (RELEASE.directory / f"{name}.json").unlink(missing_ok=True)
-    (directory := scratch / name).mkdir()
-    facts = await probe(RELEASE, directory)
-    if not RELEASE.path(f"{name}.json").exists() or facts != RELEASE.recorded(name):
-        save(name, facts)
+    """Record the facts about some HTTP routes."""
+    (directory := scratch / probe.__name__).mkdir()
+    save(probe.__name__, await probe(RELEASE, directory))
 
 
 async def record_later_features(scratch, databases, pg_dump):
@@ -438,11 +415,6 @@ def main():
         archive_code(checkout)
     points = {p: [f"{e.group} {e.name}" for e in distribution(p).entry_points] for p in MODULES}
     save("entry_points", points)
-    properties = json.loads(probes.execute("alkstore-contract list --json")[1])
-    save("properties", {"ids": [entry["id"] for entry in properties]})
-    archive_engine(checkout / "docs/examples/custom-engine", "dictstore")
-    if RELEASE.has_conversations:
-        archive_engine(checkout / "docs/examples/joining-engine", "rowstore", installed=True)
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(contextlib.closing(servers.Cluster()))
         server = cluster.server()

@@ -21,6 +21,7 @@ ADDED = {
     "0.7": ("conversations", "replays", "trims"),
     "0.8": ("chains", "incidents"),
     "0.9": ("receipts", "leftovers", "deaths"),
+    "1.0": ("starts",),
 }
 """The samples by the release that first recorded them. `store` includes tasks and local stores."""
 CHANGED = {
@@ -92,7 +93,7 @@ class Release:
     def samples(self):
         """The names of the samples that this release has recorded itself."""
         if self.has_receipts:
-            return [*CHANGED[self.version], *ADDED.get(self.version, ())]
+            return [*CHANGED.get(self.version, ()), *ADDED.get(self.version, ())]
         return [name for each in self.lineage[::-1] for name in ADDED.get(each.version, ())]
 
     def path(self, name):
@@ -121,6 +122,7 @@ COMMITS = {
     "0.7": "79606609",
     "0.8": "638d663c",
     "0.9": "f1ba42a7",
+    "1.0": "d6f934fb",
 }
 RELEASES = {version: Release(version, commit) for version, commit in COMMITS.items()}
 LATEST = list(RELEASES)[-1]
