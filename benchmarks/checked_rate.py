@@ -1,4 +1,4 @@
-"""Print the jobs per second of tasks with `once`, steps or messages. It also works with 0.8."""
+"""Print the jobs per second of tasks with `once`, steps or messages."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""Print the events per second of each kind of consumer. This also works with release 0.7."""
+"""Print the events per second of each kind of consumer."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""Print the cost of an everyday call: `everyday_calls KIND URL COUNT`. It also works with 0.8."""
+"""Print the cost of an everyday call: `everyday_calls KIND URL COUNT`."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""Print the seconds that each load of the overview takes. This also works with release 0.7."""
+"""Print the seconds that each load of the overview takes."""
 
 import asyncio
 import json

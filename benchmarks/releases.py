@@ -1,4 +1,4 @@
-"""Run a module of the benchmarks with the packages of this checkout, or those of a release."""
+"""Run a module of the benchmarks with the packages of this checkout or of the last release."""
 
 import json
 import os
@@ -11,16 +11,15 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).parents[1]
-BASELINE = "79606609"
-"""Release 0.7."""
-RELEASE_0_8 = "638d663c"
-RELEASE_0_9 = "f1ba42a7"
+LAST_RELEASE = "d6f934fb"
+"""Release 1.0."""
 
 
 @contextmanager
-def baseline(commit: str = BASELINE) -> Iterator[Path]:
-    """Yield a folder with the packages of a release."""
-    archive = subprocess.check_output(["git", "archive", commit, "packages/*/src/*"], cwd=ROOT)
+def baseline() -> Iterator[Path]:
+    """Yield a folder with the packages of the last release."""
+    command = ["git", "archive", LAST_RELEASE, "packages/*/src/*"]
+    archive = subprocess.check_output(command, cwd=ROOT)
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
         yield Path(folder)

@@ -1,4 +1,4 @@
-"""Drain an App's tasks in this process. Except for `queue`, this also works with release 0.2."""
+"""Drain an App's tasks in this process."""
 
 import asyncio
 import gc
@@ -7,8 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from alkstore_core import StopToken, Store
-from alkstore_core.worker import App
+from alkstore_core import App, StopToken, Store
 
 SLOTS = 10
 TIMEOUT = 30

@@ -37,9 +37,6 @@ def _measure(
 
     def entrants(row: Row) -> list[tuple[str, str, str | None, str]]:
         names = [name for name in (*OURS, *row.peers) if name in libraries]
-        # Releases 0.1 and 0.2 have no workflows, and 0.7 has no `keep_logs`.
-        if "workflows" in row.groups or "logs" in row.groups:
-            names = [name for name in names if name != "baseline"]
         measure = row.part_of or row.measure
         return [(name, row.database(name), row.durability(name), measure) for name in names]
 

@@ -1,4 +1,4 @@
-"""Measurements of alkstore alone, for comparing it with an earlier release."""
+"""Measurements of alkstore alone, for comparing it with the last release."""
 
 import asyncpg
 

@@ -5,8 +5,7 @@ import statistics
 import time
 from dataclasses import dataclass
 
-from alkstore_core import StopToken, open_store
-from alkstore_core.worker import App, Snooze, current_job
+from alkstore_core import App, Snooze, StopToken, current_job, open_store
 from benchmarks.peers.trial import Trial
 
 CHECKPOINTS = 800

@@ -15,8 +15,8 @@ def rates(bench: Bench, source: Path) -> dict[str, float]:
 
 @workload("consumers", default=False)
 async def consumers(bench: Bench) -> AsyncIterator[Sample]:
-    """Compare async, plain and transactional consumers with those of release 0.7."""
+    """Compare async, plain and transactional consumers with those of the last release."""
     with baseline() as source:
         reference = rates(bench, source)
     for kind, value in rates(bench, ROOT).items():
-        yield Sample(f"{kind} consumer / 0.7", "events/s", value, reference[kind], at_least=0.95)
+        yield Sample(f"{kind} consumer / 1.0", "events/s", value, reference[kind], at_least=0.95)

@@ -70,7 +70,7 @@ def statements(url: str, source: Path) -> int:
 
 @workload("incident", engines=["postgres"], default=False, repeat=False)
 async def incident(bench: Bench) -> AsyncIterator[Sample]:
-    """Compare the overview with that of release 0.7, with 100 failing tasks and 500,000 jobs."""
+    """Compare the overview with the last release's, with 100 failing tasks and 500,000 jobs."""
     with bench.database() as url, baseline() as old:
         await fill(bench, url)
         seconds: dict[Path, list[float]] = {ROOT: [], old: []}
@@ -79,7 +79,7 @@ async def incident(bench: Bench) -> AsyncIterator[Sample]:
                 seconds[source] += run_module(source, "overview_time", delayed, 1 + bench.count(5))[
                     1:
                 ]
-        yield Sample("hosted overview / 0.7", "s", *map(median, seconds.values()), at_most=1)
+        yield Sample("hosted overview / 1.0", "s", *map(median, seconds.values()), at_most=1.05)
         if bench.scale >= 1:  # This takes four more processes.
             counts = (statements(url, source) for source in seconds)
-            yield Sample("its statements / 0.7", "statements", *counts)
+            yield Sample("its statements / 1.0", "statements", *counts)

@@ -1,4 +1,4 @@
-"""alkstore. `connect` uses only the API of 0.1 and `tasks` that of 0.2, for the baselines."""
+"""alkstore, from this checkout or from the commit of `--baseline`."""
 
 import asyncio
 import itertools
@@ -9,8 +9,8 @@ from threading import Thread
 from typing import Any
 from uuid import uuid4
 
+from alkstore_core import App, current_job
 from alkstore_core.sync import SyncStore
-from alkstore_core.worker import App, TaskRef, current_job
 from alkstore_postgres import PostgresStore
 from alkstore_sqlite import SqliteOpts, SqliteStore
 from benchmarks.databases import sqlite_path
@@ -59,12 +59,10 @@ def tasks(
     """Declare the tasks on an App with default settings.
 
     With `option_every`, finished jobs are kept, and one task in that many has an option that never
-    makes a job wait. This needs release 0.4, and `keep_logs` needs a later one than 0.7.
+    makes a job wait.
     """
     settings: dict[str, Any] = {"keep_finished": "7d"} if option_every else {}
-    if keep_logs:
-        settings["keep_logs"] = True
-    app = App(url, concurrency=TASK_SLOTS, **settings)
+    app = App(url, concurrency=TASK_SLOTS, keep_logs=keep_logs, **settings)
     options = itertools.cycle([*JOB_OPTIONS, *LIMITS])
     calls: list[Callable[..., object]] = []
     for number, name in enumerate(names):
@@ -104,8 +102,8 @@ def workflows(url: str, done: Callable[[], None]) -> Workflows:
 
 
 def conversation(url: str, handle: Callable[[int], None]) -> Callable[[int], object]:
-    """Start a workflow in a worker with 100 tasks. Release 0.6 needs a signal for each message."""
-    app, has_messages = App(url, concurrency=TASK_SLOTS), hasattr(TaskRef, "send_sync")
+    """Start a workflow in a worker with 100 tasks."""
+    app = App(url, concurrency=TASK_SLOTS)
     for number in range(99):
         app.task(handle, name=f"task{number}")
 
@@ -113,9 +111,8 @@ def conversation(url: str, handle: Callable[[int], None]) -> Callable[[int], obj
     def chat() -> None:
         job = current_job()
         for n in itertools.count():
-            value = job.receive_sync("in", int) if has_messages else job.wait_for_sync(f"{n}", int)
-            job.step_sync(f"handle {n}", handle, value)
+            job.step_sync(f"handle {n}", handle, job.receive_sync("in", int))
 
     Thread(target=lambda: asyncio.run(app.run(signals=False)), daemon=True).start()
     ref = chat.enqueue_sync()
-    return lambda n: ref.send_sync("in", n) if has_messages else ref.signal_sync(f"{n}", n)
+    return partial(ref.send_sync, "in")

@@ -9,8 +9,8 @@ import pytest
 
 pytestmark = [pytest.mark.slow, pytest.mark.repeat]
 
-# These unpack and compile an earlier release, which is slow.
-AGAINST_RELEASE = {"django-enqueue", "epochs", "last-release", "start-up", "steps"}
+# These unpack and compile the last release, which is slow.
+AGAINST_RELEASE = {"checkpoints", "last-release"}
 
 
 def _bench(*arguments, engine="postgres"):
