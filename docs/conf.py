@@ -128,9 +128,6 @@ def insert_changelogs(app: Sphinx, page: str, source: list[str]) -> None:
 
     if page == "reference/changelogs":
         source[0] = re.sub(r"^\* \[.+\]\((.+)\)$", text_of, source[0], flags=re.MULTILINE)
-    elif page == "reference/stability":
-        # Core's changelog comes first on that page, so its headings keep their anchors.
-        source[0] = source[0].replace("../../packages/core/CHANGELOG.md#", "changelogs.md#")
 
 
 def hide_from_search(app: Sphinx, _doctree: object) -> None:
