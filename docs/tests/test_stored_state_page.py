@@ -50,8 +50,7 @@ def test_the_page_lists_every_record_key(heading, module):
     starts = {start_of(each) for each in listed(heading)}
     whole = defined(module, "_KEY", "_FIELD")
     prefixes = defined(module, "_PREFIX") - {stored_names.HEADER_PREFIX}
-    # Only release 0.3 writes these keys, and we scan them together with `CODE_INDEXED_KEY`.
-    assert starts - whole - prefixes <= {f"{stored_names.OLDER_START_PREFIX}/"}
+    assert starts - whole - prefixes == set()
     assert whole - starts == set()
     assert {each for each in prefixes if not any(s.startswith(each) for s in starts)} == set()
 

@@ -6,16 +6,18 @@ import importlib
 import json
 import sys
 import zipfile
+from unittest.mock import AsyncMock
 
 import pytest
 from flow_rig import engine_independent, on_memory, stored_job
 from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
-from alkstore_core import App, current_job
+from alkstore_core import App, DatabaseError, current_job
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._tasks.workflows import deploys, versions
+from alkstore_core.support.stored_names import CODE_INDEXED_KEY
+from alkstore_core.worker._tasks.workflows import deploys, listings, versions
 from alkstore_mem.testing import drain
 
 
@@ -160,7 +162,7 @@ async def test_job_resumes_after_an_old_worker_is_killed(store, clock, monkeypat
     new = deploys.Deploys(Records(store), release(store, skips)[0].runners(store)[0].tasks)
     checking = asyncio.create_task(new.run())
     try:
-        await until(lambda: Records(store).get("chore/code-indexed"))
+        await until(lambda: Records(store).get(CODE_INDEXED_KEY))
         await order.enqueue()
         await drain(old)
         await clock.advance(46)
@@ -216,26 +218,60 @@ async def test_deploy_resumes_jobs_one_batch_at_a_time(store, monkeypatch):
     assert sorted(runs) == sorted(ref.id for ref in refs)
 
 
-@engine_independent
-async def test_jobs_suspended_by_0_3_resume_after_its_last_worker(store):
-    """Release 0.3 suspended a job without storing which version of the code did so. A worker with
-    newer code leaves the job suspended while a 0.3 worker is still registered for its queue. It
-    resumes the job once that registration is gone.
-    """
+async def suspend_without_version(store, count):
+    """Leave suspended jobs as release 0.3 did: without a version, a listing or the marker."""
     old, order = release(store, waits)
-    ref = await order.enqueue()
+    refs = [await order.enqueue() for _ in range(count)]
     await drain(old)
     records = Records(store)
-    session, wait = records.reader(), await records.get(f"step/{ref.id}/wait")
-    value = {k: v for k, v in json.loads(wait.value).items() if k != "version"}
-    await session.discard_records([(r.key, r.version) async for r in records.scan("code/")])
-    entry = record("worker/old", {"queues": [["order"]]}, 45)
-    await session.put_records(
-        [record(wait.key, value, 60, ref.id), record("chore/code/order", "0", 60), entry]
-    )
+    session = records.reader()
+    await records.discard([(r.key, r.version) async for r in records.scan("code/")])
+    await session.delete_record(CODE_INDEXED_KEY, None)
+    for ref in refs:
+        wait = await records.get(f"step/{ref.id}/wait")
+        value = {k: v for k, v in json.loads(wait.value).items() if k != "version"}
+        await session.put_records([record(wait.key, value, 60, ref.id)])
+
+
+async def test_jobs_suspended_without_a_version_are_resumed(store, monkeypatch):
+    """The first worker lists them, a page at a time."""
+    monkeypatch.setattr(listings, "PAGE", 2)
+    await suspend_without_version(store, 3)
+    assert await resumed(store, skips) == 3
+
+
+@engine_independent
+async def test_the_migration_lists_only_waits_without_a_version(store):
+    """A job that the current code has suspended is not replayed because of it."""
+    old, order = release(store, waits)
+    await order.enqueue()
+    await drain(old)
+    await Records(store).reader().delete_record(CODE_INDEXED_KEY, None)
+    await listings.list_unversioned_waits(Records(store))
+    assert len(await Records(store).read_all("code/")) == 1
+
+
+@engine_independent
+@pytest.mark.parametrize("ttl", [None, 86_400])
+async def test_a_migrated_store_is_not_scanned_again(store, ttl):
+    """The marker of release 1.0, which expires, counts too and becomes permanent."""
+    await suspend_without_version(store, 1)
+    records = Records(store)
+    await records.reader().put_records([record(CODE_INDEXED_KEY, None, ttl)])
     assert await resumed(store, skips) == 0
-    await session.delete_record(entry.key, None)
+    assert (await records.get(CODE_INDEXED_KEY)).expires_at is None
+
+
+@engine_independent
+async def test_an_interrupted_migration_is_repeated(store, monkeypatch):
+    """The database fails while the first worker lists the jobs. The next one resumes them."""
+    await suspend_without_version(store, 1)
+    with monkeypatch.context() as patch:
+        patch.setattr(listings, "locate_waits", AsyncMock(side_effect=DatabaseError("down")))
+        with pytest.raises(DatabaseError):
+            await resumed(store, skips)
     assert await resumed(store, skips) == 1
+    assert (await Records(store).get(CODE_INDEXED_KEY)).expires_at is None
 
 
 async def test_signal_name_may_change_without_a_deploy(store):
