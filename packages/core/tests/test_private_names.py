@@ -70,6 +70,7 @@ USES = [
         "__delitem__ create_connection settings thread_critical",
     ),
     (f"{TASKS}.base:TaskResult", itself, "_return_value"),
+    ("json", itself, "detect_encoding"),
     ("psycopg_pool:ConnectionPool", lambda kind: kind(open=False), "_check"),
     (
         "sqlalchemy.engine.default:DefaultDialect",

@@ -122,7 +122,10 @@ def decode_payload(data: bytes) -> Any:
         return _decode_exactly(data.decode())
     except json.JSONDecodeError as error:
         # These exceptions hold the whole payload, so describe them instead of chaining them.
-        problem = f"{error.msg.removesuffix(' at')} at character {error.pos}"
+        place = f"line {error.lineno}, column {error.colno}"
+        if "\n" not in error.doc:
+            place = f"character {error.pos}"
+        problem = f"{error.msg.removesuffix(' at')} at {place}"
     except UnicodeDecodeError as error:
         problem = f"byte {error.start} is not UTF-8"
     except RecursionError:

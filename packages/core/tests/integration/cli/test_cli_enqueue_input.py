@@ -27,30 +27,25 @@ def test_enqueue_reads_unicode_encodings_and_any_line_ending(enqueue, encoding):
     ("mode", "data", "cause"),
     [
         ("-", b"", "is empty"),
-        ("-", b"{}\n{}\n", "--lines"),
-        ("-", b'{"a": "//",}', "trailing comma"),
-        ("-", b"// note\n{}", "comments"),
-        ("-", "{“a”: 1}".encode(), "typographic quotes"),
+        ("-", b"{}\n{}\n", "Extra data at line 2, column 1"),
+        ("-", b'\n{\n  "a" 1\n}', "Expecting ':' delimiter at line 3, column 7"),
+        ("-", '{\r\n"a": }'.encode("utf-16"), "Expecting value at line 2, column 6"),
+        ("-", b"// note", "Expecting value at character 0"),
+        ("-", "{“a”: 1}".encode(), "enclosed in double quotes at character 1"),
         ("-", "12".encode("utf-16")[:-1], "not valid utf-16"),
-        ("-", b'{\n"a": [1,\n', "may be truncated"),
-        (
-            "-",
-            b'{"a": "it\'s \\"cut\\',
-            "starting at character 6; an array or object is not closed",
-        ),
-        ("-", '{“a": 1}'.encode(), "typographic quotes"),
+        ("-", b'{"a": "cut', "Unterminated string starting at character 6"),
         pytest.param("-", b"[" * 600 + b"]" * 600, "nested too deep", id="deep"),
         pytest.param("-", b"9" * 5000, "more than 4300 digits", id="digits"),
         ("--lines", b'{"a": 1}\n{"a": ', "line 2: cannot decode the payload"),
         ("{a: 1}", b"", "double quotes"),
-        ("--lines", b"[\n1,\n2\n]", "line 1: a JSON array"),
-        ("--lines", b'{\n"a": 1}', "line 1: a JSON object"),
+        ("--lines", b"[\n1,\n2\n]", "--lines takes one JSON value on each line"),
+        ("--lines", b'{\n"a": 1}', "line 1: cannot decode the payload: Expecting property name"),
         ("--lines", '1\n"é"'.encode("cp1252"), "line 2: character 1 is not UTF-8"),
     ],
 )
 def test_invalid_input_is_explained(enqueue, mode, data, cause):
     """`alkstore enqueue` reads malformed JSON from stdin. It exits with status 2, stores nothing,
-    and names the likely mistake, such as a trailing comma or typographic quotes.
+    and gives the cause and its place.
     """
     result, stored = enqueue(mode, data)
     assert (result.exit_code, stored) == (2, [])
@@ -127,15 +122,6 @@ def test_the_size_limit_applies_to_each_stored_payload(enqueue):
     enqueue("-", json.dumps(["é" * 20, 1], indent=200))
     result, stored = enqueue("--lines", "\r\n".join(map(str, numbers)))
     assert (result.exit_code, stored) == (0, [["é" * 20, 1], *numbers])
-
-
-@pytest.mark.parametrize("end", ["", "\\", "\\\n"])
-def test_an_unterminated_string_is_scanned_once(end):
-    """The regular expression that finds strings in `enqueue`'s JSON input consumes an unterminated
-    string in one match. It does not start again at each escaped quote, which would take quadratic
-    time.
-    """
-    assert _input._STRING.sub("S", '{"a": "' + '\\"' * 5 + end).strip() == "{S: S"
 
 
 def test_an_error_shortens_a_long_argument(enqueue):
