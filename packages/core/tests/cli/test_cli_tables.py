@@ -30,17 +30,34 @@ def sheet():
     return Sheet("Queues", columns, [(name, "1,000", "5m", "x" * 300) for name in NAMES])
 
 
-@pytest.mark.parametrize("width", [12, 20, 40, 50, 80, 200])
-def test_no_line_is_wider_than_the_terminal(sheet, width):
+def test_no_line_is_wider_than_the_terminal(sheet):
     """The command line prints a table on terminals from 12 to 200 columns wide. No line is wider
     than the terminal, and every number and every short name is still shown in full.
     """
-    lines = drawn(sheet, width)
+    for width in (*range(12, 70), 80, 200):
+        lines = drawn(sheet, width)
 
-    assert width >= max(map(cell_len, lines))
-    text = "".join("".join(lines).split())
-    assert len(NAMES) == text.count("1,000") == text.count("5m")
-    assert all("".join(name.split()) in text for name in NAMES[::2])
+        assert width >= max(map(cell_len, lines))
+        text = "".join("".join(lines).split())
+        assert len(NAMES) == text.count("1,000") == text.count("5m")
+        assert all("".join(name.split()) in text for name in NAMES[::2])
+
+
+def test_columns_are_aligned_without_trailing_spaces():
+    """A table that just fits has its numbers on the right. With one column less it is a list."""
+    columns = [Column("id", right=True), Column("state")]
+    sheet = Sheet("", columns, [("7", "dead"), ("1,000", "pending")])
+
+    assert ["   id  state", "    7  dead", "1,000  pending"] == drawn(sheet, 14)
+    assert ["7", "  state dead"] == [line.rstrip() for line in drawn(sheet, 13)[:2]]
+
+
+def test_a_long_name_wraps_and_stays_complete():
+    """A name is needed for the next command, so it is not truncated."""
+    columns = [Column("name", long=True, wrap=True), Column("ready", right=True)]
+    _, *lines = drawn(Sheet("", columns, [("n" * 50, "1")]), 27)
+
+    assert ["n" * 20 + "      1", "n" * 20, "n" * 10] == lines
 
 
 def test_a_wide_terminal_shows_a_table(sheet):

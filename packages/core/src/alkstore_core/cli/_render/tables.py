@@ -5,7 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
+from rich.columns import Columns
+from rich.console import Group
 from rich.padding import Padding
+from rich.table import Table
 from rich.text import Text
 
 from alkstore_core.cli._render.escaping import shown
@@ -13,7 +16,7 @@ from alkstore_core.cli._render.escaping import shown
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
 
-    from rich.console import Console, ConsoleOptions, RenderResult
+    from rich.console import Console, ConsoleOptions, JustifyMethod, RenderableType, RenderResult
 
 GAP: Final = 2
 MIN_WIDTH: Final = 16
@@ -53,64 +56,45 @@ class Sheet:
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         if self._title:
             yield Text(self._title, style="bold cyan")
-        widths = self._widths(options.max_width)
-        if widths is not None:
-            titles = [Text(column.title, style="dim") for column in self._columns]
-            for row in (titles, *self._rows):
-                yield from self._lines(row, widths, console)
+        if self._least_width() > options.max_width:
+            for row in self._rows:
+                yield from self._paragraph(row)
             return
-        for row in self._rows:
-            yield row[0] if row[0].style else Text.assemble(row[0], style="bold")
-            yield Padding(
-                self._paragraph(row, options.max_width - GAP), (0, 0, 0, GAP), expand=False
-            )
-
-    def _widths(self, room: int) -> list[int] | None:
-        natural = [
-            max([len(column.title), *(row[place].cell_len for row in self._rows)])
-            for place, column in enumerate(self._columns)
-        ]
-        rest = room - GAP * (len(natural) - 1)
-        rest -= sum(w for w, c in zip(natural, self._columns, strict=True) if not c.long)
-        long = [place for place, column in enumerate(self._columns) if column.long]
-        # Size the narrowest `long` column first, so that wider ones get the space it does not need.
-        for left, place in enumerate(sorted(long, key=natural.__getitem__)):
-            share = rest // (len(long) - left)
-            if share < min(MIN_WIDTH, natural[place]):
-                return None
-            natural[place] = min(natural[place], share)
-            rest -= natural[place]
-        return None if rest < 0 else natural
-
-    def _lines(self, row: list[Text], widths: list[int], console: Console) -> Iterator[Text]:
-        """Lay out one row by hand, because the column widths of Rich's `Table` vary by release."""
-        cells: list[list[Text]] = []
-        for column, cell, width in zip(self._columns, row, widths, strict=True):
-            pieces = [*cell.wrap(console, width, overflow="fold")] if column.wrap else [cell.copy()]
-            for piece in pieces:
-                piece.truncate(width, overflow="ellipsis")
-                piece.align("right" if column.right else "left", width)
-            cells.append(pieces)
-        for place in range(max(map(len, cells))):
-            line = Text(" " * GAP).join(
-                pieces[place] if place < len(pieces) else Text(" " * width)
-                for pieces, width in zip(cells, widths, strict=True)
-            )
-            line.rstrip()
+        for segments in console.render_lines(self._table(), options.update(height=None)):
+            line = Text.assemble(*((each.text, each.style or "") for each in segments))
+            line.rstrip()  # Rich pads each line to the width of the table.
             yield line
 
-    def _paragraph(self, row: list[Text], room: int) -> Text:
-        lines = [Text()]
+    def _least_width(self) -> int:
+        """Return the width below which Rich would cut numbers short, or leave columns out."""
+        total = GAP * (len(self._columns) - 1)
+        for place, column in enumerate(self._columns):
+            width = max([len(column.title), *(row[place].cell_len for row in self._rows)])
+            total += min(width, MIN_WIDTH) if column.long else width
+        return total
+
+    def _table(self) -> Table:
+        table = Table(box=None, padding=(0, 1), pad_edge=False, header_style="dim")
+        for column in self._columns:
+            justify: JustifyMethod = "right" if column.right else "left"
+            table.add_column(column.title, justify=justify, no_wrap=not column.long)
+        for row in self._rows:
+            table.add_row(*map(_fitted, self._columns, row))
+        return table
+
+    def _paragraph(self, row: list[Text]) -> Iterator[RenderableType]:
+        yield row[0] if row[0].style else Text.assemble(row[0], style="bold")
+        short: list[Text] = []
+        long: list[Text] = []
         for column, cell in zip(self._columns[1:], row[1:], strict=True):
             pair = Text.assemble((f"{column.title} ", "dim"), cell)
-            if column.long and not column.wrap:
-                pair.truncate(room, overflow="ellipsis")
-            if column.long or lines[-1].cell_len + GAP + pair.cell_len > room:
-                lines.append(pair)
-            elif lines[-1].cell_len:
-                lines[-1].append_text(Text(" " * GAP)).append_text(pair)
-            else:
-                lines[-1].append_text(pair)
-            if column.long:
-                lines.append(Text())
-        return Text("\n").join(line for line in lines if line.cell_len)
+            (long if column.long else short).append(_fitted(column, pair))
+        yield Padding(Group(Columns(short, padding=(0, GAP)), *long), (0, 0, 0, GAP), expand=False)
+
+
+def _fitted(column: Column, cell: Text) -> Text:
+    """Return a cell that wraps where it has too little room, or is truncated if its column is."""
+    is_truncated = column.long and not column.wrap
+    return Text.assemble(
+        cell, no_wrap=is_truncated, overflow="ellipsis" if is_truncated else "fold"
+    )
