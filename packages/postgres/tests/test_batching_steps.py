@@ -221,7 +221,7 @@ async def test_a_step_that_got_no_connection_is_not_tried_again(store, monkeypat
         tries.append(op)
         raise not_written(DatabaseError("no free connection")) from TimeoutError()
 
-    monkeypatch.setattr(auto, "_on_records", fail)
+    monkeypatch.setattr(auto._driver, "run", fail)
 
     with pytest.raises(DatabaseError, match="no free connection"):
         await save(step("a"))

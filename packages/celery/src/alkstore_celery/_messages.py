@@ -84,7 +84,7 @@ def apply_actions(job: Job, message: Message) -> None:
     if CANCELLED_FIELD in message["properties"]:
         message["headers"]["expires"] = None  # Celery should report it as revoked, not expired.
     elif (due := run_at(message)) and due > max(job.run_at, job.claimed_at or 0):
-        message["headers"]["eta"] = None  # An older tool's "run now" has changed only the job.
+        message["headers"]["eta"] = None  # The job was moved forward, but not its message.
 
 
 def run_at(message: Message) -> int | None:

@@ -149,7 +149,7 @@ def _keys(prefix: str, marks: object) -> list[str]:
 
 
 def _key(prefix: str, name: object, value: str, kind: str = REVOKED_IN_APP_PREFIX) -> str:
-    """Return a revoke's key. Releases up to 0.4 read those of the default kind, as numbers."""
+    """Return a revoke's key."""
     # The JSON of a list of the three. This runs for every message, and strings encode faster.
     middle = "null" if name is None else json.dumps(name)
     text = f"[{json.dumps(prefix)}, {middle}, {json.dumps(value)}]"

@@ -84,7 +84,7 @@ def unset_in(headers: dict[str, str] | None) -> Any:
 
 
 def _packed(text: str) -> str:
-    """Compress a long description, because release 0.5 cannot copy a job that exceeds the limit."""
+    """Compress a long description, to keep the headers small."""
     is_short = len(text) <= _LONGEST_UNPACKED
     return text if is_short else base64.b64encode(zlib.compress(text.encode())).decode()
 

@@ -190,7 +190,7 @@ class JobHandle:
         Raises:
             DatabaseError: the database operation failed.
             Closed: the store is not open.
-            NotSupported: `delay` is positive and the engine implements only contract 0.1.
+            NotSupported: `delay` is positive and the engine does not support tasks.
 
         """
         seconds = check_i64("delay", whole_seconds(delay))

@@ -104,7 +104,7 @@ def _foreign_keys(value: str | None) -> bool | None:
 
 
 def _warn_of_second_file(rest: str) -> None:
-    """Warn if the URL could mean two existing files, as after release 0.5 has opened it."""
+    """Warn if the URL could mean two existing files."""
     if _has_query(rest) and os.path.lexists(other := rest.partition("?")[0]):
         text = "using the file %r, but %r exists too; remove the options or the wrong file"
         _log.warning(text, rest, other)

@@ -183,7 +183,7 @@ def _with_typed_keys(key_type: Any, untyped: Any) -> Callable[[Any, Any], Any]:
 def _pydantic_dataclass(target: Any) -> Callable[[Any, Any], Any]:
     """Decode it like any dataclass if possible, and otherwise like a model.
 
-    Stored payloads and older workers use the first form. The two differ in how they store bytes.
+    Stored payloads have the first form. The two differ in how they store bytes.
     """
     kind = class_of(target)
     config, fields = pydantic_config(kind), pydantic_fields(kind)

@@ -1,7 +1,7 @@
-"""Recognize the annotations that releases before 0.7 ignore, because a class quotes another.
+"""Recognize the annotations in which a class quotes another.
 
-Programs for those releases pass plain JSON under such an annotation, and their workflows have
-saved digests in which an instance counts only as the name of its class.
+Such a parameter also accepts plain JSON. Workflows of release 0.6 have saved digests in which its
+value counts only as the name of its class.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ _probe.register_structure_hook_factory(
 
 
 def has_quoted_class(annotation: Any) -> bool:
-    """Return whether a supported annotation is one that release 0.6 ignores."""
+    """Return whether a supported annotation has a class that quotes another."""
     try:
         build_hooks(annotation, [], _probe)
     except Exception as error:  # noqa: BLE001 - the probe lacks the decoder's other hooks.
@@ -51,6 +51,6 @@ def has_quoted_class(annotation: Any) -> bool:
 
 
 def ignoring_quoted(compute: Callable[..., T], *args: Any) -> T:
-    """Return the digest `compute(*args)` as release 0.6 saves it."""
+    """Return the digest `compute(*args)` with such values reduced to their class names."""
     with set_to(ignores_quoted, value=True):
         return compute(*args)

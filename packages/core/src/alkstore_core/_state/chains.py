@@ -59,7 +59,7 @@ async def find_latest(session: Session, ref: str) -> Latest:
             ref, jumps = pointer.version, jumps + 1
             if jumps > 1 and queues:
                 return Latest(first, ref, is_moving=True, queues=tuple(queues))
-        elif link:  # Release 0.7 lets the pointer expire at the end, and a link does not name it.
+        elif link:  # The pointer of an old chain expires at its end, and its links do not name it.
             ref = link["ref"]
         else:
             return Latest(first, ref, queues=tuple(queues))

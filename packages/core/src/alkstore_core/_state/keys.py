@@ -25,10 +25,7 @@ CANCEL_CHANNEL: Final = channel("cancel")
 SCHEDULE_CHANNEL: Final = channel("task-schedules")
 
 BROKEN_TIME: Final = 0
-"""The time in the index key of a task schedule whose job a worker could not build.
-
-Workers of release 0.3 take such a schedule to be due, as it is.
-"""
+"""The time in the index key of a task schedule whose job a worker could not build."""
 
 SHORT_TTL: Final = 60
 """The TTL in seconds of records that are not needed after their job is deleted."""

@@ -34,8 +34,8 @@ class FinishedCopier(Stage):
         """Raise `CopyRefused` if the target cannot store the source's finished jobs."""
         if not self._target.engine.keeps_finished and await has_finished(self._source.session()):
             raise CopyRefused(
-                "the target would lose the source's finished jobs: upgrade its schema or its "
-                "engine, or delete them from the source"
+                "the target would lose the source's finished jobs: upgrade its engine, "
+                "or delete them from the source"
             )
 
     async def copy(self, marked: TargetWriter) -> None:

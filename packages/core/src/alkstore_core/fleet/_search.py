@@ -163,9 +163,7 @@ class Search:
                 batch_.sort(key=lambda each: (each.cursor.place, each.cursor.id))
                 while batch_:
                     id_, position, rank = (found := batch_.pop()).cursor
-                    # Release 0.5 cannot read a cursor with a rank, so give one only if needed.
-                    is_tied = batch_ and batch_[-1].cursor.position == position
-                    at = Cursor(min(at.id, id_), position, rank if is_tied else 0)
+                    at = Cursor(min(at.id, id_), position, rank)
                     yield found._replace(cursor=at)
                 at = end if floor <= end.position else Cursor(at.id, floor)
                 self._end_step(at)

@@ -103,8 +103,6 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
             post("/redrive-group", groups.redrive),
             get("/delete-group", partial(groups.confirm, "delete_dead", "delete-group")),
             post("/delete-group", groups.delete),
-            # During a deploy, release 0.6 must reject a selection. On the routes that it knows, it
-            # would ignore the ticks and take all matches.
             get("/selection", found.jobs),
             post("/act-on-selection", bulk.act),
             post("/act-on-jobs", bulk.act),

@@ -19,7 +19,6 @@ _READ = {"consumers": consumers, "events": events, "offsets": sequence_of(events
 
 
 def _may(privilege: str, table: str) -> ColumnElement[bool]:
-    # `to_regclass` returns null for a table that an older schema lacks.
     found = func.to_regclass(bindparam(table, type_=Text))
     return func.has_table_privilege(found, literal_column(f"'{privilege}'"), type_=Boolean)
 

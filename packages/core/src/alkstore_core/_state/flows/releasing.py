@@ -81,7 +81,7 @@ def is_released(released: Released, job: Job) -> bool:
     behind the group's other jobs again.
     """
     entry = released.get(ref_of(job))
-    # Release 0.8 stores the id even of a clean-up that is going to get another one.
+    # An old record has the id even of a clean-up that is going to get another one.
     return entry is not None and (entry[0] in {0, job.id} or has_expiry(job))
 
 

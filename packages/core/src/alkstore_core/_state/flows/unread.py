@@ -155,7 +155,6 @@ async def _report_signal(records: Records, signal: StoredRecord) -> None:
     ref, sent = signal.owner or "", json.loads(signal.value)
     if "value" not in sent:
         return  # It marks a timeout.
-    # Release 0.7 shows it as a message.
     fields = {"state": "unread", "kind": "signal", "topic": sent["name"]}
     fields |= {"at": sent.get("at", signal.read_at), "value": sent["value"]}
     copy = record(f"{unread_prefix(ref)}signals/{signal.version}", fields, KEEP_S, ref)

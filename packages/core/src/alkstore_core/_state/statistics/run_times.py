@@ -1,9 +1,8 @@
 """Histograms of how long attempts take.
 
-They are stored apart from the job counts in `history/`, because workers of release 0.2 cannot read
-those rows if they have extra fields. Once a minute, one process adds the finished minutes of
-`runtimes/new/` to `runtimes/WIDTH/START`, which holds the run times of all queues over five minutes
-or an hour.
+They are stored apart from the job counts in `history/`. Once a minute, one process adds the
+finished minutes of `runtimes/new/` to `runtimes/WIDTH/START`, which holds the run times of all
+queues over five minutes or an hour.
 """
 
 from __future__ import annotations

@@ -72,7 +72,7 @@ class Failures:
     pattern_count: int
     example: str
     """The key of the record of such an error, or an empty text."""
-    # Release 0.8 reports none of the following.
+    # An old record has none of the following.
     is_deliberate: bool = False
     """Whether the function mostly raises `Fail`."""
     began: int | None = None

@@ -84,7 +84,7 @@ async def cancel_waiting(
     if messages:
         await _revoke(records, [*messages.values()], result, stop=stop)
     if others := [job for job in waiting if job.id not in messages]:
-        with contextlib.suppress(NotSupported):  # An engine for contract 0.1 has no such deletion.
+        with contextlib.suppress(NotSupported):  # An engine without tasks has no such deletion.
             await _delete(records, others, result)
 
 

@@ -96,7 +96,7 @@ async def _read_pids(scope: Scope) -> dict[str, int]:
 async def _read_facts(scope: Scope, reports: Reports, live: Collection[str]) -> dict[str, Facts]:
     """Return the facts of each stored queue or `shared_name` that has had failures."""
     queues, now = scope.queues, scope.seen.at
-    # Older workers count failures without describing them.
+    # A queue can have failed jobs that no report describes.
     split = {queue_and_task(name)[0] for name in reports.failures if is_shared(name)}
     counted = {n for n, q in queues.items() if (q.retrying or q.stats.dead) and n not in split}
     restarts, dead = await _read_restarts(scope), await scope.deaths()

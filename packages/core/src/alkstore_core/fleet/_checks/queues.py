@@ -175,9 +175,7 @@ def _check_queue(
             advice = scope.start_advice(cause.advice)
             yield finding("unserved", stats.ready, text, advice=advice, is_minor=is_minor)
         elif cause.kind == "unreported" and known.servers is not None and not stats.processing:
-            advice = scope.start_advice(
-                "start one, unless a worker of an older release or your own loop serves it"
-            )
+            advice = scope.start_advice("start one, unless your own loop serves it")
             text = f"has {ready} and no live worker that reports itself"
             yield finding("unserved", stats.ready, text, advice=advice, is_minor=True)
 

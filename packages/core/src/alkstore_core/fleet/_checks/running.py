@@ -82,7 +82,7 @@ async def _read_quiet(scope: Scope, reports: list[dict[str, Any]]) -> dict[str, 
     jobs, has_shared = [], False
     for report in reports:
         if "progress" not in report:
-            continue  # An older worker does not say which of its jobs make progress.
+            continue  # An old report, which its worker has left behind.
         has_shared |= any(loop.get("shared_tasks") for loop in report["loops"])
         for queue, job_id, _, started_at in report["jobs"]:
             progress = report["progress"].get(str(job_id), 0)

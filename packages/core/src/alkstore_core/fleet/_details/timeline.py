@@ -126,7 +126,7 @@ def _saved_attempts(history: History) -> list[_Attempt]:
         if part.startswith(ATTEMPT_PART) and "state" in each
     ]
     known = {(each["attempt"], (each["error"] or "")[:100]) for each in found}
-    # Release 0.3 stores only an attempt's error and end.
+    # An old history has only an attempt's error and end.
     for part, each in history.items():
         if not part.startswith(ERROR_PART) or part.startswith(REPLAY_ERROR_PART):
             continue

@@ -145,18 +145,18 @@ CLAIM_MANY = (
 )
 
 
-def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) -> Op[list[Job]]:
-    """Claim up to `limit` jobs in claim order. No two callers get the same job.
-
-    Stop after the job that brings the payloads to `max_bytes`.
-    """
-    found = yield from choose(queue, worker_id, limit, max_bytes)
+def claim(queue: str, worker_id: str, limit: int) -> Op[list[Job]]:
+    """Claim up to `limit` jobs in claim order. No two callers get the same job."""
+    found = yield from choose(queue, worker_id, limit, None)
     yield from take(found, worker_id)
     return found
 
 
 def choose(queue: str, worker_id: str, limit: int, max_bytes: int | None) -> Op[list[Job]]:
-    """Return the jobs that `claim` would take, as they will be after `take`."""
+    """Return the jobs that `claim` would take, as they will be after `take`.
+
+    Stop after the job that brings the payloads to `max_bytes`.
+    """
     (flags,) = (yield PROBE, {"queue": queue}).rows
     if any(flags):
         yield from prepare(queue, max(limit, CHUNK), *flags)

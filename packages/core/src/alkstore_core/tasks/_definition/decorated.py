@@ -227,7 +227,7 @@ class DecoratedSignature(Signature):
         return _Plan(by_name, targets, error)
 
     def _fits_unbound(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> bool:
-        """Return whether release 0.6 accepted a call, which must keep its payload and values."""
+        """Return whether a call also fits without `self`. Such a call is stored by name."""
         try:
             self._follow(args, kwargs, binds_self=False)
         except TypeError:

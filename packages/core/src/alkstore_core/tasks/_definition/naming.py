@@ -33,9 +33,8 @@ def default_name(function: Callable[..., Any]) -> str:
 def other_names(task: str, function: Callable[..., Any]) -> set[str]:
     """Return the other names that the task may have had when its module ran as a script.
 
-    Release 0.2 named a script's tasks after the file alone, without its package. A script in a
-    namespace package still gets such names, because without an `__init__.py` it cannot tell that it
-    is in a package.
+    A script in a namespace package names its tasks after the file alone, because without an
+    `__init__.py` it cannot tell that it is in a package. Old jobs of any script have such names.
     """
     _, name, namespace = _origin(function)
     file = namespace.get("__file__")

@@ -146,7 +146,7 @@ class NewSchedule:
             if new.state == old.state:
                 return _describe(new)
             if await replace(session, new):
-                if paused and not new.paused:  # Release 0.3 deleted a paused schedule of this name.
+                if paused and not new.paused:  # The flag has outlived a deleted schedule.
                     await session.delete_record(flag, None)
                 await session.put_records((clock_reading(now),))
                 await session.signal((keys.SCHEDULE_CHANNEL,))
@@ -191,7 +191,7 @@ async def _current(session: Session, key: str) -> StoredRecord:
 def _describe(schedule: Schedule, run: LastRun | None = None) -> TaskSchedule:
     state = schedule.state
     if state["ran"] is not None and (run is None or run.at < state["ran"]):
-        run = LastRun(at=state["ran"], state="unknown")  # Release 0.3 has enqueued it.
+        run = LastRun(at=state["ran"], state="unknown")  # No record of the run was kept.
     is_cron = isinstance(state["when"], str)
     return TaskSchedule(
         name=schedule.name,

@@ -1,8 +1,7 @@
 """A stored schedule: when its runs are due, which job each run is, and how to save it.
 
-A periodic task and a task schedule differ only in their records, whose layout workers of releases
-0.2 and 0.3 share. Each has one record for its state. Its `last` field is the schedule's *position*:
-no run at or before that time is enqueued any more.
+A periodic task and a task schedule differ only in their records. Each has one record for its state.
+Its `last` field is the schedule's *position*: no run at or before that time is enqueued any more.
 
 A task schedule also has an index record, whose key starts with the next run time, so that workers
 find the due schedules without reading the others. That key ends with the version of the state

@@ -69,8 +69,7 @@ class GroupPages(Endpoints):
         bound = asked_bound(query, listed := reading.field(form, "ids"))
         ids = [(p.id, p.ref) for p in await self._members(query) if bound.covers(p.id, 0)]
         progress = await use_once(self._store, form)
-        if listed is not None:  # The forms of release 0.6 have no ids.
-            check_digest(listed, {job_id for job_id, _ in ids})
+        check_digest(listed, {job_id for job_id, _ in ids})
         count, chords = 0, set[int]()
         for start in range(0, len(ids), _CONCURRENT_REDRIVES):
             batch = ids[start : start + _CONCURRENT_REDRIVES]

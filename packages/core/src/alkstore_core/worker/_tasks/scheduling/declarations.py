@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 DEPLOY_S: Final = 300
 """Seconds after a change for which workers with the previous schedule are expected."""
 RESYNC_S: Final = 60
-"""Seconds between reads of a schedule during a deploy. Older releases rewrite it this often."""
+"""Seconds between reads of a schedule during a deploy."""
 
 
 def declared(schedule: Schedule, task: Definition, now: int, app: str | None) -> Schedule:
@@ -57,7 +57,7 @@ def next_read(schedule: Schedule, now: int) -> int | None:
     """Return when to read a periodic task's record again, or `None` to wait for a notice."""
     state = schedule.state
     times: list[int] = [state["next"]] if schedule.exists and not schedule.paused else []
-    # Workers of releases 0.2 and 0.3 store no notice when they undo a change during a deploy.
+    # Workers with different code can each rewrite the record, so poll until the deploy is over.
     retired = state.get("retired")
     if now - retired <= DEPLOY_S if retired else len(state.get("since", ())) > 1:
         times.append(now + RESYNC_S)
@@ -74,7 +74,7 @@ def _starts(schedule: Schedule, timetable: Timetable, now: int) -> dict[str, int
     is_active = not state.get("retired")
     if is_active and spec in since and schedule.spec == spec:
         # The schedule is unchanged, so keep its start time and catch up on missed runs. Drop the
-        # previous schedule from the record after `DEPLOY_S`. Otherwise a 0.2 worker with that
+        # previous schedule from the record after `DEPLOY_S`. Otherwise a worker with that
         # schedule would find it there and enqueue all the runs that it has missed.
         is_alone = checked_at is not None and checked_at - since[spec] > DEPLOY_S
         return {spec: since[spec]} if is_alone else since

@@ -122,7 +122,7 @@ class LiveWaits:
     def _expect(self, point: Checkpoint) -> None:
         self._due = min(self._due, point.wakes_at)
         if any(point.wait[1:]):
-            # Poll as well, because an expiring child or an older worker sends no notification.
+            # Poll as well, because an expiring child sends no notification.
             self._due, self._has_events = min(self._due, self._store.mark() + CHECK_S), True
 
     def _start(self, work: Callable[[Records], Coroutine[Any, Any, None]]) -> asyncio.Task[None]:

@@ -63,7 +63,7 @@ def _failure_count(point: Checkpoint) -> int:
     """Return how many attempts of the job's steps have failed before."""
     workflow, prefix = point.workflow, f"{layout.steps(point.ref)}{STEP_ATTEMPT_PART}"
     records = {**workflow.saved, **workflow.deferred, **workflow.times}.values()
-    # `tries` omits a step's final failure, and release 0.3 did not number failures, so use both.
+    # `tries` omits a step's final failure, and old failures have no numbers, so use both.
     retried = sum(
         json.loads(each.value)["count"] for each in records if each.key.endswith(".tries")
     )

@@ -67,7 +67,7 @@ class Arguments:
         if has_other_tasks(point, calls):
             self._past.differs(point, "its calls differ from those that an earlier run has started")
         compared = [call._compared for call in calls]
-        # Release 0.6 saves only a digest of the payloads, which changes with a model's defaults.
+        # An old record has only a digest of the payloads, which changes with a model's defaults.
         if (payloads := [call._payload for call in calls]) != compared:
             point.fields["payloads"] = _children_digest(calls, payloads)
         identify = functools.partial(_children_digest, calls, compared)
@@ -95,7 +95,7 @@ class Arguments:
         record = peek(point.prefix + "children") or peek(point.prefix + "value")
         saved = record.get("call")
         if saved == given and "lazy" in record and record["lazy"] != point.fields.get("lazy"):
-            # Release 0.7 ignored lazy values, so hold the job only with `check_arguments`.
+            # `call` leaves out lazy values, so hold the job only with `check_arguments`.
             self._report(point, is_held=point.workflow.task.check_arguments)
         if saved == given or record.get("payloads", saved) == point.fields.get("payloads", given):
             return
