@@ -69,7 +69,8 @@ class GroupPages(Endpoints):
         bound = asked_bound(query, listed := reading.field(form, "ids"))
         ids = [(p.id, p.ref) for p in await self._members(query) if bound.covers(p.id, 0)]
         progress = await use_once(self._store, form)
-        check_digest(listed, {job_id for job_id, _ in ids})
+        if listed is not None:  # A script may post the form without a confirmation.
+            check_digest(listed, {job_id for job_id, _ in ids})
         count, chords = 0, set[int]()
         for start in range(0, len(ids), _CONCURRENT_REDRIVES):
             batch = ids[start : start + _CONCURRENT_REDRIVES]
