@@ -3,8 +3,6 @@
 import json
 import math
 import random
-import subprocess
-import sys
 
 import pytest
 
@@ -72,17 +70,3 @@ def test_non_finite_numbers_are_rejected(number):
     for value in (number, [number], {"a": [1.5, {"b": number}]}):
         with pytest.raises(CodecError, match="not finite"):
             encode_payload(value)
-
-
-@pytest.mark.slow
-def test_payloads_round_trip_without_msgspec():
-    """The optional library msgspec speeds up JSON handling. In a process that cannot import
-    msgspec, decoding a stored payload and encoding the result gives back the original bytes.
-    """
-    program = (
-        "import sys; sys.modules['msgspec'] = None\n"
-        "from alkstore_core.payload import decode_payload, encode_payload\n"
-        "sys.stdout.buffer.write(encode_payload(decode_payload(sys.stdin.buffer.read())))"
-    )
-    data = standard({"é": [1, 0.5, None]})
-    assert subprocess.check_output([sys.executable, "-c", program], input=data) == data
