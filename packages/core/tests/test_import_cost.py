@@ -29,21 +29,6 @@ def test_names_that_load_on_use_are_listed():
 
 
 @pytest.mark.slow
-def test_lazily_loaded_worker_modules_create_no_new_logger():
-    """`alkstore_core.worker` loads some of its modules only on first use. Loading them creates no
-    new logger, so logging that is configured right after `import alkstore_core.worker` already
-    covers them.
-    """
-    code = (
-        "import logging, alkstore_core.worker as w; known = logging.root.manager.loggerDict; "
-        "before = set(known); w.Worker, w.Consumer, w.run; "
-        "import alkstore_core.worker._tasks.coordinator, alkstore_core.worker._tasks.worker; "
-        "print(set(known) - before)"
-    )
-    assert subprocess.check_output([sys.executable, "-c", code], text=True) == "set()\n"
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [

@@ -138,7 +138,7 @@ def test_signals_are_logged_with_their_effect(blocking, caplog):
     workers = [Worker(blocking.wrapped, name, work, grace=graces[name]) for name in graces]
     blocking.run(*workers, schedules=False, stop=stop)
 
-    told = [record for record in caplog.records if record.name == "alkstore_core.worker._service"]
+    told = [record for record in caplog.records if record.name == "alkstore_core.worker"]
     assert [
         "SIGINT: shutting down; running jobs have 3600 s; send the signal again to force shutdown",
         "SIGINT again: cancelling and releasing running jobs",
@@ -155,7 +155,7 @@ def test_a_signal_after_a_stop_ends_the_grace_period(blocking, caplog):
     a running job to finish. A single SIGTERM then makes `run` cancel that job, put it back in its
     queue and return.
     """
-    caplog.set_level("INFO", "alkstore_core.worker._service")
+    caplog.set_level("INFO", "alkstore_core.worker")
     stop = StopToken()
 
     async def work():
@@ -167,9 +167,7 @@ def test_a_signal_after_a_stop_ends_the_grace_period(blocking, caplog):
     blocking.run(Worker(blocking.wrapped, "q", work, grace=3600), schedules=False, stop=stop)
 
     assert ["SIGTERM: cancelling and releasing running jobs", "ended"] == [
-        record.message
-        for record in caplog.records
-        if record.name == "alkstore_core.worker._service"
+        record.message for record in caplog.records if record.name == "alkstore_core.worker"
     ]
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
 
@@ -344,7 +342,7 @@ def test_one_sigterm_cancels_running_jobs_after_a_consumer_has_failed(blocking, 
     shut down and waits for the worker's running job. One SIGTERM then cancels that job and puts it
     back in its queue, and `run` raises the consumer's error.
     """
-    caplog.set_level("INFO", "alkstore_core.worker._service")
+    caplog.set_level("INFO", "alkstore_core.worker")
     begun = StopToken()
     failing = App()
 
@@ -368,9 +366,7 @@ def test_one_sigterm_cancels_running_jobs_after_a_consumer_has_failed(blocking, 
         blocking.run(failing, worker, schedules=False)
 
     assert ["SIGTERM: cancelling and releasing running jobs", "ended"] == [
-        record.message
-        for record in caplog.records
-        if record.name == "alkstore_core.worker._service"
+        record.message for record in caplog.records if record.name == "alkstore_core.worker"
     ]
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
 

@@ -145,7 +145,8 @@ async def test_signals_are_logged_with_their_effect(store, start, handler, caplo
     shutting down and gives running jobs 7 seconds to finish. After the second, it logs that it is
     cancelling them.
     """
-    caplog.set_level("INFO", "alkstore_core.worker._service")
+    caplog.set_level("WARNING", "alkstore_core.worker.jobs")
+    caplog.set_level("INFO", "alkstore_core.worker")
     handler.go.clear()
     await store.queue("q").enqueue(1)
     workers = Worker(store, "q", handler, grace=7), Worker(store, "other", handler, grace=2.5)
@@ -171,7 +172,8 @@ async def test_a_signal_after_a_stop_ends_the_grace_period(store, start, handler
     """`run` has been stopped through its `StopToken`, and is waiting for a running job. A single
     SIGTERM then makes it cancel that job and return.
     """
-    caplog.set_level("INFO", "alkstore_core.worker._service")
+    caplog.set_level("WARNING", "alkstore_core.worker.jobs")
+    caplog.set_level("INFO", "alkstore_core.worker")
     handler.go.clear()
     await store.queue("q").enqueue(1)
     stop = StopToken()

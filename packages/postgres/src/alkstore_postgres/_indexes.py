@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_postgres._connection.poolers import Connect
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 OPEN_WAIT_S: Final = 2.0
 """Seconds that opening a store waits for an index build, which then continues in the background."""

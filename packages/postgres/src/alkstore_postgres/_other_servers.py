@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_postgres._connection.driver import AutoDriver
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 _SIGNS: Final = {
     "CockroachDB": "strpos(version(), 'CockroachDB') > 0",

@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from alkstore_postgres._connection.poolers import Connect
     from alkstore_postgres._ops.dead_rows import RowCounts
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 CHECK_ROWS: Final = 200
 """The fewest rows that a process must claim or delete between two checks for dead rows."""

@@ -28,7 +28,7 @@ _EXTENSIONS: Final = (".db", ".sqlite", ".sqlite3")
 _TRUE: Final = frozenset({"1", "on", "t", "true", "y", "yes"})
 _FALSE: Final = frozenset({"0", "off", "f", "false", "n", "no"})
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_sqlite")
 
 
 def parse(url: str) -> tuple[str, SqliteOpts]:

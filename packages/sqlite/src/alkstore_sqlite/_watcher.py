@@ -43,7 +43,7 @@ Notification rows are kept for an hour of system time. That clock can jump forwa
 measured on both the system clock and the monotonic clock.
 """
 
-logger = logging.getLogger(__name__)
+logger = logging.getLogger("alkstore_sqlite")
 
 
 @define(eq=False, repr=False, slots=False)

@@ -30,7 +30,7 @@ VARIABLE: Final = "ALKSTORE_WAIT_FOR_DATABASE"
 DEFAULT_S: Final = 60.0
 CLOSE_S: Final = 1.0
 
-_log = logging.getLogger("alkstore_core.worker._service")
+_log = logging.getLogger("alkstore_core.worker")
 
 
 def wait_limit(given: float | timedelta | str | None) -> float:

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
     from alkstore_core.tasks._stores.stores import StoreSource
 
-_log = logging.getLogger("alkstore_core.worker._service")
+_log = logging.getLogger("alkstore_core.worker")
 
 
 class ShardRunner(Runner):

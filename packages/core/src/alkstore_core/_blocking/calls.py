@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_core")
 
 # Keeps clean-up tasks alive. asyncio holds tasks weakly, and their caller may have stopped waiting.
 _endings: set[asyncio.Task[None]] = set()

@@ -30,7 +30,7 @@ GRACE_S: Final = 1.0
 EXIT_S: Final = 10.0
 """How long closing the stores that were left open may delay the interpreter's exit."""
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_core")
 
 
 class Portal:

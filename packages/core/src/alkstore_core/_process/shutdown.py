@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 STARTUP_S: Final = 5.0
 """Seconds that a start-up gets to stop after a signal, before we resend it to force an exit."""
 
-_log = logging.getLogger("alkstore_core.worker._service")
+_log = logging.getLogger("alkstore_core.worker")
 
 
 class _HasGrace(Protocol):

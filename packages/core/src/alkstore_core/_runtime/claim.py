@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Session, Share
     from alkstore_core.values import Job
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_core")
 
 
 class TimedClaim(Claim):

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Engine, Session, Subscription
 
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_core")
 
 ASK_AGAIN: Final = 1.0
 """Seconds between checks for due jobs. We must poll: nothing notifies us when a claim expires."""

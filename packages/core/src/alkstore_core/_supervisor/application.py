@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
     from alkstore_core.worker._loop.runner import Runner
 
-_log = logging.getLogger("alkstore_core.cli._commands.worker")
+_log = logging.getLogger("alkstore_core.cli")
 
 _IMPORTED_FIRST = ("difflib", "mmap", "secrets", "statistics")
 """Standard modules that are needed later, and which a project's own files must not shadow."""

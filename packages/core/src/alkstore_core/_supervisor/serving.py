@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_log = logging.getLogger("alkstore_core.cli._commands.worker")
+_log = logging.getLogger("alkstore_core.cli")
 
 
 async def serve(

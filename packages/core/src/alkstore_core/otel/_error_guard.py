@@ -8,7 +8,7 @@ from typing import Final
 from alkstore_core._attempts.exceptions import Fail, Retry
 from alkstore_core._policy.error_text import storable_error
 
-_log: Final = logging.getLogger(__name__)
+_log: Final = logging.getLogger("alkstore_core.otel")
 
 
 class Guard:

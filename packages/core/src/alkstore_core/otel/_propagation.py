@@ -16,7 +16,7 @@ from alkstore_core.headers import decode_headers, encode_headers
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_core.otel")
 
 
 class _AnyCase(Getter["Mapping[str, str]"]):

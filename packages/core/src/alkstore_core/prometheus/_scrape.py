@@ -33,7 +33,7 @@ SHARD_TIMEOUT_S: Final = 8.0
 """The wait if there are several databases. It is shorter than Prometheus' default timeout of 10 s,
 so that a shard that hangs does not hide the others."""
 
-_log = logging.getLogger("alkstore_core.prometheus._endpoint")
+_log = logging.getLogger("alkstore_core.prometheus")
 
 
 class Scraper:

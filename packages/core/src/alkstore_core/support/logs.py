@@ -11,20 +11,12 @@ from alkstore_core.support.shards import active_shard
 if TYPE_CHECKING:
     from alkstore_core.values import Job
 
-LOOP_LOGGER: Final = "alkstore_core.worker._jobs.worker"
-"""The logger name shared by all modules of the worker loop, which applications configure."""
+LOOP_LOGGER: Final = "alkstore_core.worker.jobs"
+"""The logger of the worker loop, which reports failed and dead jobs."""
 
 _PACKAGES: Final = {
     f"alkstore_{name}" for name in ("celery", "core", "localstores", "mem", "postgres", "sqlite")
 }
-
-# The worker loop is imported late. Create its loggers now, or `disable_existing_loggers` would
-# silence the dead jobs that `LOOP_LOGGER` reports while the others keep logging.
-for _name in (
-    *("_jobs.completer", "_jobs.heartbeat", "_runner", "_threads", "fleet"),
-    *("_streams.consumer", "_streams.leases", "_streams.offsets"),
-):
-    logging.getLogger(f"alkstore_core.worker.{_name}")
 
 
 def is_own(name: object) -> bool:

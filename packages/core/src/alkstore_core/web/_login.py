@@ -25,7 +25,7 @@ _ALLOWED_TARGET: Final = re.compile(
 )
 """The allowed redirect targets after a login. This prevents an open redirect."""
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_core.web")
 
 
 class LoginPages:

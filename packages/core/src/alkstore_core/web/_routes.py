@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 DATABASE_TIMEOUT_S: Final = 20.0
 """How long a page waits for the database, in seconds."""
 
-_log = logging.getLogger("alkstore_core.web._app")
+_log = logging.getLogger("alkstore_core.web")
 
 
 def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> Starlette:

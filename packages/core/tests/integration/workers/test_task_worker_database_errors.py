@@ -137,7 +137,7 @@ async def test_snooze_is_saved_after_a_busy_write_lock_is_released(tmp_path, cap
     pending and has used no attempt.
     """
     # Another loop may be the first to fail, and then gives the only warning.
-    caplog.set_level("DEBUG", "alkstore_core.worker._jobs.completer")
+    caplog.set_level("DEBUG", "alkstore_core.worker.jobs")
     path = tmp_path / "a.db"
     async with open_store(f"sqlite:///{path}?timeout=0.1") as store:
         app = App(store)

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from alkstore_localstores._storage.drivers import DriverName
     from alkstore_localstores.errors import LocalStoreError
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_localstores")
 
 
 class LocalQueue(Queue):

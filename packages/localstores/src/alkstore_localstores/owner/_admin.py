@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
     from alkstore_localstores.owner.owner import QueueOwner
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_localstores.owner")
 
 _LINE_LIMIT = 1 << 20
 

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
     from alkstore_localstores.owner.owner import QueueOwner
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_localstores.owner")
 
 _DRAINED: Final = 4 * protocol.BODY_LIMIT
 """How many bytes of an oversized body to read and discard before responding.

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
     from alkstore_postgres._connection.overflow import OverflowGuard
 
-_log = logging.getLogger("alkstore_postgres._connection.pool")
+_log = logging.getLogger("alkstore_postgres")
 
 GRACE: Final = 5.0
 """Seconds to wait beyond the server's own timeout before abandoning a silent connection."""

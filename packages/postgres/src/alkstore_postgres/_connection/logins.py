@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 # SQLSTATE prefixes of a lost connection, and of a server that is full, starting or shutting down.
 _UNAVAILABLE_STATES: Final = ("0800", "53", "57")

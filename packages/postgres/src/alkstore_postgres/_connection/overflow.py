@@ -23,7 +23,7 @@ It is about the time needed to open a new connection and prepare statements on i
 CHURN: Final = 100
 """The store warns, once, if the pool opens this many connections within a minute."""
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 
 class OverflowGuard:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
     Connect = Callable[[], Awaitable[asyncpg.Connection]]
 
-_log = logging.getLogger("alkstore_postgres._engine")  # Keeps its released name.
+_log = logging.getLogger("alkstore_postgres")
 
 # A proxy may accept startup parameters and ignore them.
 _APPLIED: Final = "current_setting('plan_cache_mode') = 'force_generic_plan'"

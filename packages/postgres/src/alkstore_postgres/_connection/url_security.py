@@ -16,7 +16,7 @@ from alkstore_postgres._connection.default_certificates import has_root_certific
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 _MODES: Final = ("disable", "allow", "prefer", "require", "verify-ca", "verify-full")
 """Values of `sslmode`, weakest first."""

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.sql.drivers.compile import Compiler
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 # The server delivers notifications only between statements. A poll that waited for a locked table
 # would delay them, so the timeouts are short.

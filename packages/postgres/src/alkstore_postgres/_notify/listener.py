@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
     from alkstore_postgres._notify.probe import Borrow
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 LIVENESS: Final = 10.0
 """Seconds between test notifications."""

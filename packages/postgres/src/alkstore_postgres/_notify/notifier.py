@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.sql.op import Op
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 INTERVAL: Final = 0.03
 """Average seconds between statements under sustained load."""

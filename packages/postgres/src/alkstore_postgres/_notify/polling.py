@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Subscription, TopicKind
     from alkstore_core.sql.op import Op
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 DEFAULT_INTERVAL: Final = 0.5
 """Seconds between polls, unless `poll_interval` is set."""

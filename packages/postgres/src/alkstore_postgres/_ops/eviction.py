@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_core.support.transaction_hints import LeaseId
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_postgres")
 
 _is_marker_lock = (
     *advisory_locks,

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.store import Store
 
-_log = logging.getLogger("alkstore_core.worker._service")
+_log = logging.getLogger("alkstore_core.worker")
 
 
 async def run(

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from alkstore_core.locks import Lock
     from alkstore_core.store import Store
 
-_log = logging.getLogger("alkstore_core.worker._streams.leases")
+_log = logging.getLogger("alkstore_core.worker.streams")
 
 LONGEST_DELAY_S: Final = 86_400
 SLACK_S: Final = 2

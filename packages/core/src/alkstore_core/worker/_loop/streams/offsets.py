@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.streams.controls import Controls
     from alkstore_core.worker._loop.streams.leases import Lease
 
-_log = logging.getLogger("alkstore_core.worker._streams.offsets")
+_log = logging.getLogger("alkstore_core.worker.streams")
 
 SAVE_EVERY: Final = 100
 SAVE_AFTER_S: Final = 1.0

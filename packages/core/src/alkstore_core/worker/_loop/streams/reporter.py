@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from alkstore_core.support.own_saves import OwnSaves
     from alkstore_core.worker._loop.streams.leases import Lease
 
-_log = logging.getLogger("alkstore_core.worker._streams.consumer")
+_log = logging.getLogger("alkstore_core.worker.streams")
 
 RETRY_S: Final = 2
 WAIT_S: Final = 1
