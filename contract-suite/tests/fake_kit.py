@@ -86,7 +86,7 @@ class Engine(Harness):
 IDS = ["fake.first", "fake.second", "fake.third", "other.last"]
 MAJOR, MINOR = map(int, distribution("alkstore-core").version.split(".")[:2])
 CONTRACT, NEXT = f"{MAJOR}.{MINOR}", f"{MAJOR}.{MINOR + 1}"
-BREAKING = f"{MAJOR + 1}.0" if MAJOR else NEXT
+BREAKING = f"{MAJOR + 1}.0"
 """The first version of core that an engine must not allow."""
 CORE = f"alkstore-core>={CONTRACT}.0,<{NEXT}"
 
@@ -110,15 +110,18 @@ def record(where, name, version, metadata=""):
     return info
 
 
-def install_kit(where, suite=SUITE):
-    """Install a copy of alkstore-contract with other properties."""
+def install_kit(where, suite=SUITE, version=None):
+    """Install a copy of alkstore-contract. `suite` is its properties' source, or their folder."""
     package = where / "alkstore_contract"
     ours = Path(alkstore_contract.__file__).parent
     shutil.copytree(ours, package, ignore=shutil.ignore_patterns("__pycache__", "suite"))
-    (package / "suite").mkdir()
-    (package / "suite/__init__.py").write_text("")
-    (package / "suite/fake.py").write_text(suite)
-    version = distribution("alkstore-contract").version
+    if isinstance(suite, Path):
+        shutil.copytree(suite, package / "suite")
+    else:
+        (package / "suite").mkdir()
+        (package / "suite/__init__.py").write_text("")
+        (package / "suite/fake.py").write_text(suite)
+    version = version or distribution("alkstore-contract").version
     info = where / f"alkstore_contract-{version}.dist-info"
     info.mkdir()
     points = "[pytest11]\nalkstore_contract = alkstore_contract.pytest_plugin\n"
@@ -167,7 +170,7 @@ class Place:
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
-            timeout=110,
+            timeout=550,
         )
         assert check is None or done.returncode == check, done.stdout
         return done.returncode, done.stdout

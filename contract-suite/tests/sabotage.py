@@ -184,8 +184,6 @@ class SabotagedHarness(Harness):
 
     def store(self, address, clock):
         store = self._base.store(address, clock)
-        # The mutants have the signatures of 0.4, like an older engine that wraps a bundled one.
-        store._runtime.engine.reads_named_fields = False
         self._patch.seize(store._runtime.engine, self._notes.setdefault(address, {}))
         return store
 

@@ -1,12 +1,12 @@
 """An engine is certified for the oldest contract that its core requirement allows."""
 
 import pytest
-from fake_kit import IDS, SUITE, Place, install_kit
+from fake_kit import BREAKING, CONTRACT, IDS, MAJOR, NEXT, SUITE, Place, install_kit, record
 
 from alkstore_contract import properties
 
-NEWER = '''
-@prop("fake.newer", decided="Names", since="0.2")
+NEWER = f'''
+@prop("fake.newer", decided="Names", since="{NEXT}")
 async def newer(case):
     """The engine lacks this feature."""
     expect(False, "not supported")
@@ -15,53 +15,57 @@ async def newer(case):
 
 @pytest.fixture
 def place(tmp_path):
-    """Return an engine that has every feature of contract 0.1 and none of 0.2."""
-    return Place(install_kit(tmp_path / "kit", SUITE + NEWER), tmp_path)
+    """Return an engine for today's contract, with the next minor release of core and the suite."""
+    kit = install_kit(tmp_path / "kit", SUITE + NEWER, f"{NEXT}.0")
+    record(tmp_path, "alkstore-core", f"{NEXT}.0").rename(kit / f"alkstore_core-{NEXT}.0.dist-info")
+    made = Place(kit, tmp_path)
+    made.engine(core=f"alkstore-core>={CONTRACT},<{BREAKING}")
+    return made
 
 
-@pytest.mark.parametrize("core", ["alkstore-core>=0.1.0,<0.2", "alkstore-core>=0.1.7,<0.3"])
 @pytest.mark.slow
-def test_an_engine_that_allows_an_old_core_is_verified_for_the_old_contract(place, core):
-    """An engine's dependency range includes alkstore-core 0.1, so the suite tests it against
-    version 0.1 of the engine contract only. `alkstore-contract verify` accepts the resulting
-    report. After the engine is changed to require a newer core, the same report is rejected.
+def test_a_new_property_applies_once_the_engine_raises_its_pin(place):
+    """A minor release adds a property that the engine fails. The engine conforms and its report
+    verifies, until it requires that release.
     """
-    place.engine(core=core)
     _, _, report = place.run(check=0)
     assert IDS == list(report["canonical"]["outcomes"])
-    assert "contract 0.1: verified" in place.cli("verify", "report.json", check=0)[1]
-    place.papers()
+    assert f"contract {CONTRACT}: verified" in place.cli("verify", "report.json", check=0)[1]
+    place.papers(core=f"alkstore-core>={NEXT},<{BREAKING}")
     assert "fake.newer" in place.cli("verify", "report.json", check=1)[1]
-
-
-@pytest.mark.slow
-def test_pytest_skips_newer_properties(place):
-    """The contract suite is run under pytest on an engine that implements contract version 0.1.
-    A property that needs version 0.2 is skipped, and the engine is still reported to conform.
-    """
-    place.engine(core="alkstore-core>=0.1.0,<0.3")
-    _, output = place.pytest("-rs", check=0)
-    assert "needs contract 0.2; the engine implements 0.1" in output
-    assert "4 of 4 properties held: conforms" in output
-
-
-@pytest.mark.slow
-def test_an_engine_on_the_current_core_must_pass_newer_properties(place):
-    """An engine requires the current alkstore-core, but violates a property that version 0.2 of the
-    engine contract added. `alkstore-contract run` checks that newer property, and reports it as
-    failed.
-    """
     _, _, report = place.run(check=1)
     assert "failed" == report["canonical"]["outcomes"]["fake.newer"]["state"]
 
 
+@pytest.mark.slow
+def test_pytest_skips_newer_properties(place):
+    """Under pytest, the property of the next minor release is skipped, and the engine conforms."""
+    _, output = place.pytest("-rs", check=0)
+    assert f"needs contract {NEXT}; the engine implements {CONTRACT}" in output
+    assert "4 of 4 properties held: conforms" in output
+
+
+@pytest.mark.slow
+def test_pytest_requires_an_unreleased_property(tmp_path):
+    """A property is newer than the suite's own version, so it applies to the current engines."""
+    place = Place(install_kit(tmp_path / "kit", SUITE + NEWER), tmp_path)
+    assert "4 of 5 properties held: does-not-conform" in place.pytest(check=1)[1]
+
+
+@pytest.mark.slow
+def test_a_contract_of_an_earlier_major_version_is_not_certified(place):
+    """An engine also allows the previous major version of core. The error says what to do."""
+    place.engine(core=f"alkstore-core>={MAJOR - 1},<{BREAKING}")
+    assert "no longer certified; port it, and use alkstore-core>=" in place.run(check=1)[1]
+
+
 @pytest.mark.parametrize(
     ("suite", "contract", "is_required"),
-    [((0, 6), "0.6", True), ((0, 6), "0.5", False), ((0, 7), "0.6", False), ((0, 7), "0.7", True)],
+    [((2, 6), "2.6", True), ((2, 6), "2.5", False), ((2, 7), "2.6", False), ((2, 8), "2.7", True)],
 )
 def test_a_release_exempts_older_engines(suite, contract, is_required, monkeypatch):
-    """A property of contract 0.7 applies to the current engines while it is unreleased. Once the
-    suite's version is 0.7, it no longer applies to an engine of contract 0.6.
+    """A property of contract 2.7 applies to the current engines while it is unreleased. Once the
+    suite's version is 2.7, it no longer applies to an engine of contract 2.6.
     """
     monkeypatch.setattr(properties, "_RELEASE", suite)
-    assert is_required == ("tasks.worker" in properties.required_by(contract))
+    assert is_required == properties.is_required("2.7", contract)

@@ -1,4 +1,4 @@
-"""An engine that only inherits the defaults of contracts 0.3 to 0.5 conforms to them."""
+"""An engine with tasks conforms if it inherits the defaults of the other optional methods."""
 
 import functools
 import inspect
@@ -9,21 +9,18 @@ from sabotage import SabotagedHarness, Saboteur
 
 from alkstore_contract import manifest
 from alkstore_contract._runner.execute import run
+from alkstore_core.spi import OPTIONAL_GROUPS
 from alkstore_core.spi._monitoring import MonitoringSession
 
-SINCE_0_2 = {
-    *("get_records", "scan_records", "put_records", "add_records", "swap_record", "delete_record"),
-    *("prune_records", "find_jobs", "snooze", "promote", "delete_unclaimed"),
-}
 DEFAULTS = {
     name: method
     for name, method in inspect.getmembers(MonitoringSession, inspect.isfunction)
-    if name not in MonitoringSession.__abstractmethods__ | SINCE_0_2
+    if name not in MonitoringSession.__abstractmethods__ | {*OPTIONAL_GROUPS["tasks"]}
 }
 
 
 def inherit(session):
-    """Replace a session's own methods of contracts 0.3 to 0.5 with the defaults."""
+    """Replace a session's own optional methods, except those of tasks, with the defaults."""
     session.settles_atomically = False
     for name, method in DEFAULTS.items():
         setattr(session, name, functools.partial(method, session))
@@ -31,7 +28,7 @@ def inherit(session):
 
 
 class Inheriting(SabotagedHarness):
-    """The memory engine without its own methods. Unlike the example, it obeys `CLAIM_BYTES`."""
+    """The memory engine without its own methods."""
 
     def __init__(self):
         super().__init__(Saboteur(engine("open", self._open)))
@@ -49,15 +46,10 @@ class Inheriting(SabotagedHarness):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "id_",
-    [
-        id_
-        for id_, prop in manifest().items()
-        if prop.since in {"0.3", "0.4", "0.5"} or id_.startswith("spi.many_queues.")
-    ],
+    "id_", [id_ for id_ in manifest() if id_.startswith(("spi.", "sizes.queues."))]
 )
 def test_inherited_defaults_pass_each_property(id_):
-    """The memory engine's own versions of the methods added in contracts 0.3 to 0.5 are replaced
-    with the base class's defaults. It still passes every property that those contracts added.
+    """The memory engine's own optional methods are replaced with the base class's defaults. It
+    still passes the properties that call the engine interface directly.
     """
     assert run(Inheriting(), manifest()[id_]).error is None

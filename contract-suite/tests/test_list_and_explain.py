@@ -35,7 +35,7 @@ def test_list_prints_the_properties(place):
     """
     assert "The first holds." in place.cli("list", check=0)[1]
     rows = place.cli("list", "--markdown", check=0)[1].splitlines()
-    assert "| `fake.first` | The first holds. | Names | 0.1 |" == rows[2]
+    assert "| `fake.first` | The first holds. | Names | 1.0 |  |" == rows[2]
     listed = json.loads(place.cli("list", "--json", check=0)[1])
     assert IDS == [entry["id"] for entry in listed]
 
@@ -45,7 +45,14 @@ def test_explain_describes_a_property(place):
     its description and source code. For an unknown id, the command exits with 2.
     """
     _, said = place.cli("explain", "fake.second", check=0)
-    for part in ("The second holds three times.", "Names", "0.1", "1, 2, 3", "async def second"):
+    for part in (
+        "The second holds three times.",
+        "Names",
+        "1.0",
+        "required methods",
+        "1, 2, 3",
+        "async def second",
+    ):
         assert part in said
     place.cli("explain", "fake.fourth", check=2)
 

@@ -19,37 +19,38 @@ def engine(core, pin, monkeypatch):
 @pytest.mark.parametrize(
     ("core", "pin", "contract"),
     [
-        ("0.9.0", ">=0.8.0,<0.10", "0.8"),
         ("1.0.0", ">=1.0,<2", "1.0"),
         ("1.0.0", "~=1.0", "1.0"),
         ("1.0.0", ">=1.0.0,<1.1", "1.0"),
-        ("1.0.0", ">=0.9,<2", "0.9"),
         ("1.0.0rc1", ">=1.0.0rc1,<2", "1.0"),
         ("1.1.0", ">=1.0,<2", "1.0"),
         ("1.1.0", "~=1.0", "1.0"),
         ("1.1.0", "==1.*", "1.0"),
         ("1.1.0", "~=1.1", "1.1"),
+        ("2.0.0", ">=2.0,<3", "2.0"),
+        ("2.3.0", "~=2.1", "2.1"),
     ],
 )
 def test_an_engine_is_held_to_the_oldest_contract_that_it_allows(engine, contract):
-    """From 1.0, an engine may also allow the later minor versions of core."""
+    """An engine may also allow the later minor versions of core."""
     assert (None, contract) == (digests.unpinned(engine), digests.contract_of("engine"))
 
 
 @pytest.mark.parametrize(
     ("core", "pin", "advice"),
     [
-        ("0.9.0", ">=0.9,<1", ">=0.9.0,<0.10"),
         ("1.0.0", ">=1.0", ">=1.0.0,<2"),
         ("1.0.0", ">=1.0,<2.1", ">=1.0.0,<2"),
         ("1.0.0", ">=1.0,!=2.*", ">=1.0.0,<2"),
         ("1.0.0", "<2", ">=1.0.0,<2"),
         ("1.0.0", "~=1.1", ">=1.0.0,<2"),
         ("1.0.0rc1", "~=1.0", ">=1.0.0rc1,<2"),
+        ("2.0.0", ">=1.0,<2", ">=2.0.0,<3"),
+        ("2.0.0", ">=1.0,<3", ">=2.0.0,<3"),
     ],
 )
 def test_an_engine_cannot_allow_a_version_that_may_break_it(engine, advice):
-    """A requirement that is open or too new is rejected, and the error has one that is accepted."""
+    """An open, too old or too new requirement is rejected. The error has one that is accepted."""
     assert digests.unpinned(engine).endswith(f"use alkstore-core{advice}")
     engine.requires = [f"alkstore-core{advice}"]
     assert digests.unpinned(engine) is None

@@ -301,7 +301,7 @@ def test_python_without_assertions_is_refused(place):
     "core",
     [
         "alkstore-core",
-        "alkstore-core>=0.1.0",
+        f"alkstore-core>={CONTRACT}.0",
         f"alkstore-core>={CONTRACT},<={BREAKING}",
         f"alkstore-core<{NEXT}",
         f"alkstore-core~={NEXT}.0",
@@ -309,7 +309,7 @@ def test_python_without_assertions_is_refused(place):
         None,
     ],
 )
-@pytest.mark.repeat_on("0.1.0|core<|~=")
+@pytest.mark.repeat_on("core<|~=")
 def test_an_unpinned_core_makes_the_run_incomplete(place, core):
     """An engine's dependency on alkstore-core does not identify a contract version, for example
     because it has no version range. `alkstore-contract run` exits with 3 (incomplete), and gives

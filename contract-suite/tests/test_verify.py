@@ -246,12 +246,12 @@ def test_edited_outcomes_are_rejected(place):
         ("[" * 100_000, "cannot be read"),
         ("[]", "not an alkstore-contract report"),
         ('{"canonical": {}}', "not an alkstore-contract report"),
-        ('{"canonical": {"format": 2}}', "format 2"),
+        ('{"canonical": {"format": 1}}', "format 1.*write a new report"),
         (
-            '{"canonical": {"format": 1}}',
+            '{"canonical": {"format": 2}}',
             "with \\['canonical'\\] is not an object with canonical, seal, run",
         ),
-        ('{"canonical": {"format": 1}, "seal": "", "run": []}', "canonical: an object with"),
+        ('{"canonical": {"format": 2}, "seal": "", "run": []}', "canonical: an object with"),
     ],
 )
 def test_a_file_that_is_not_a_report_is_rejected(tmp_path, text, why):

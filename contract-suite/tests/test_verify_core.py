@@ -1,6 +1,5 @@
 """A report identifies the core code that the engine ran on."""
 
-import json
 import shutil
 from importlib.metadata import version
 from pathlib import Path
@@ -9,7 +8,6 @@ import pytest
 from fake_kit import Place, install_kit, record
 
 import alkstore_core
-from alkstore_contract._report.schema import seal
 
 pytestmark = pytest.mark.slow
 
@@ -40,14 +38,3 @@ def test_different_core_is_rejected(place):
     (place.path / "core/alkstore_core/added.py").write_text("")
     install_core(place)
     assert "different build of alkstore-core" in place.cli("verify", "report.json", check=1)[1]
-
-
-def test_report_without_core_verifies(place):
-    """A conformance report lacks the `core` field that identifies the build of alkstore-core, as
-    older reports do. `verify` still accepts it.
-    """
-    report = place.run(check=0)[2]
-    del report["canonical"]["core"]
-    report["seal"] = seal(report["canonical"])
-    (place.work / "report.json").write_text(json.dumps(report))
-    assert "verified" in place.cli("verify", "report.json", check=0)[1]

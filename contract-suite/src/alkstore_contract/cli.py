@@ -188,16 +188,17 @@ def _print_report(console: Console, report: Report) -> None:
     console.print(show.summary_table(report))
     if report.run["groups"]:
         console.print(show.groups_table(report))
-    for reason in dict.fromkeys((*report.canonical["reasons"], *report.run["undigested"])):
+    notes = (*show.inapplicable(report), *report.canonical["reasons"], *report.run["undigested"])
+    for reason in dict.fromkeys(notes):
         console.print(f"* {reason}", markup=False, highlight=False, soft_wrap=True)
     style = "bold green" if report.verdict == "conforms" else "bold red"
-    console.print(show.STATUS_TEXTS[report.verdict], style=style)
+    console.print(show.status(report), style=style, highlight=False, soft_wrap=True)
 
 
 def _list(options: argparse.Namespace) -> int:
     properties = manifest().values()
     if options.json:
-        fields = ("id", "sentence", "decided", "since", "group", "runs", "digest")
+        fields = ("id", "sentence", "decided", "since", "needs", "group", "runs", "digest")
         listed = [{name: getattr(prop, name) for name in fields} for prop in properties]
         sys.stdout.write(json.dumps(listed, indent=1) + "\n")
     elif options.markdown:
@@ -216,6 +217,7 @@ def _explain(options: argparse.Namespace) -> int:
     console = Console(highlight=False, markup=False, soft_wrap=True)
     console.print(f"{prop.id}\n{prop.sentence}\n")
     console.print(f"decided  {prop.decided}\nsince    {prop.since}\ngroup    {prop.group}")
+    console.print(f"needs    {prop.needs or 'only the required methods'}")
     console.print(f"cases    {', '.join(map(repr, prop.cases)) or 'one, without a value'}")
     console.print(f"source   {source}:{line}\n\n{inspect.getsource(prop.function).rstrip()}")
     return 0

@@ -6,6 +6,7 @@ There is one test for each property, named after its id. The harness comes from 
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from typing import TYPE_CHECKING, Any
 
@@ -14,6 +15,7 @@ from attrs import asdict
 
 from alkstore_contract._report.digests import contract_of
 from alkstore_contract._runner.execute import run
+from alkstore_contract._runner.groups import find_groups, lacking
 from alkstore_contract._runner.pytest_results import RECORD
 from alkstore_contract.properties import manifest, quickest_first, required_by
 from alkstore_contract.pytest_plugin import PROPERTY, WATCH
@@ -27,6 +29,14 @@ if TYPE_CHECKING:
 if sys.flags.optimize:
     raise RuntimeError("the suite cannot run under `python -O`, which disables assertions")
 
+_WITHOUT: dict[type[Harness], list[str]] = {}
+
+
+def _without(harness: Harness) -> list[str]:
+    if type(harness) not in _WITHOUT:
+        _WITHOUT[type(harness)] = lacking(harness.distribution, asyncio.run(find_groups(harness)))
+    return _WITHOUT[type(harness)]
+
 
 def _test(prop: Property) -> Callable[..., None]:
     def test(alkstore_harness: Harness, request: pytest.FixtureRequest) -> None:
@@ -35,8 +45,10 @@ def _test(prop: Property) -> Callable[..., None]:
         contract = contract_of(alkstore_harness.distribution)
         if prop.id not in required_by(contract):
             pytest.skip(f"needs contract {prop.since}; the engine implements {contract}")
+        if prop.needs in (without := _without(alkstore_harness)):
+            pytest.skip(f"the engine lacks the optional group {prop.needs!r}")
         outcome = run(alkstore_harness, prop)
-        record = {**asdict(outcome), "engine": alkstore_harness.distribution}
+        record = {**asdict(outcome), "engine": alkstore_harness.distribution, "without": without}
         request.node.user_properties.append((RECORD, record))
         if outcome.error is not None:
             pytest.fail(f"{prop.id}: {prop.sentence}\n\n{outcome.error}", pytrace=False)

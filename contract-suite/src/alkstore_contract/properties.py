@@ -12,6 +12,7 @@ from importlib.metadata import version
 from typing import TYPE_CHECKING, Any, Literal
 
 from attrs import frozen
+from packaging.utils import canonicalize_name
 from packaging.version import Version
 
 if TYPE_CHECKING:
@@ -22,6 +23,7 @@ Group = Literal["quick", "model", "process"]
 _ID = re.compile(r"[a-z]+(\.[a-z0-9_]+)+")
 _SECONDS = 30.0
 _RELEASE = Version(version("alkstore-contract")).release[:2]
+_FULL_ENGINES = ("alkstore-mem", "alkstore-postgres", "alkstore-sqlite")
 _registered: dict[str, Property] = {}
 
 
@@ -40,6 +42,9 @@ class Property:
 
     since: str
     """The first contract version that requires the property."""
+
+    needs: Literal["tasks"] | None = None
+    """The optional group without which the property does not apply to an engine."""
 
     group: Group
     cases: tuple[Any, ...]
@@ -81,7 +86,8 @@ def prop(
     id: str,  # noqa: A002 - the natural name
     *,
     decided: str,
-    since: str = "0.1",
+    since: str = "1.0",
+    needs: Literal["tasks"] | None = None,
     group: Group = "quick",
     cases: Sequence[Any] | None = None,
     seconds: float = _SECONDS,
@@ -108,6 +114,7 @@ def prop(
             sentence=sentence,
             decided=decided,
             since=since,
+            needs=needs,
             group=group,
             cases=() if cases is None else tuple(cases),
             seconds=seconds,
@@ -134,11 +141,21 @@ def quickest_first(properties: Iterable[Property]) -> list[Property]:
 
 
 def required_by(contract: str) -> dict[str, Property]:
-    """Return the properties that an engine must pass for this contract version, by id.
+    """Return the properties of this contract version, by id."""
+    return {id_: p for id_, p in manifest().items() if is_required(p.since, contract)}
+
+
+def is_required(since: str, contract: str) -> bool:
+    """Return whether a contract version has the properties that were added in `since`.
 
     Between releases, the suite has properties that are newer than its own version number. They
     apply to the engines that are developed with it, until the release raises that number.
     """
-    if Version(contract).release == _RELEASE:
-        return manifest()
-    return {id_: p for id_, p in manifest().items() if Version(p.since) <= Version(contract)}
+    return Version(contract).release == _RELEASE or Version(since) <= Version(contract)
+
+
+def may_lack(distribution: str) -> set[str]:
+    """Return the groups that properties need, and without which this engine can still conform."""
+    if canonicalize_name(distribution) in _FULL_ENGINES:
+        return set()
+    return {p.needs for p in manifest().values() if p.needs}

@@ -111,7 +111,7 @@ class _Watch:
         """Print the verdict and the failed or missing properties."""
         if self._verdict is None:
             return
-        from alkstore_contract._report.verdict import gist  # noqa: PLC0415 - as above
+        from alkstore_contract._report.verdict import gist, limitation  # noqa: PLC0415 - as above
 
         verdict = self._verdict
         terminalreporter.section("the contract of alkstore")
@@ -124,9 +124,13 @@ class _Watch:
                 terminalreporter.write_line(f"{state}: {len(wanting) - SHOWN} more")
         for reason in verdict.reasons:
             terminalreporter.write_line(f"* {reason}")
-        held = len(verdict.in_state("held"))
+        held, omitted = len(verdict.in_state("held")), verdict.in_state("inapplicable")
+        if omitted:
+            lacks = limitation(verdict.without, len(omitted))
+            terminalreporter.write_line(f"* {lacks}: {', '.join(omitted)}")
+        without = "".join(f", without {group}" for group in verdict.without)
         terminalreporter.write_line(
-            f"{held} of {len(verdict.standings)} properties held: {verdict.status}",
+            f"{held} of {len(verdict.standings)} properties held: {verdict.status}{without}",
             green=verdict.status == "conforms",
             red=verdict.status != "conforms",
         )

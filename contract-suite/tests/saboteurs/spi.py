@@ -6,7 +6,7 @@ from attrs import evolve
 from sabotage import Saboteur, arguments, engine, nothing, primitive, result, subscription
 
 from alkstore_core import Closed
-from alkstore_core.spi import CLAIM_BYTES, Fired
+from alkstore_core.spi import Fired
 
 LOW_BITS = 2**32 - 1
 
@@ -73,9 +73,6 @@ async def _rollback_keeps_locks(real):
 
 
 _PATCHES = {
-    "spi.claim_bytes": arguments(
-        "claim", lambda queue, worker, limit: (queue, worker, 1 if CLAIM_BYTES.get() else limit)
-    ),
     "spi.consumer_lock": primitive("get_offset", _reads_stale_offset, where="tx"),
     "spi.lease_owner": arguments(
         "release_lock_as", lambda name, owner, token: (name, owner, token & LOW_BITS)

@@ -1,4 +1,4 @@
-"""Engines that break one promise of contract 0.3, or that handle only 100 queues or topics."""
+"""Engines that break a promise of an optional method, or handle only 100 queues or topics."""
 
 import asyncio
 import functools
@@ -6,15 +6,7 @@ import functools
 from attrs import evolve
 from sabotage import Saboteur, arguments, engine, primitive, result
 
-from alkstore_core.spi import (
-    CLAIM_BYTES,
-    Claim,
-    Claimed,
-    KeepingClaim,
-    RecordPreview,
-    Session,
-    Share,
-)
+from alkstore_core.spi import Claimed, RecordPreview, Session, Share
 
 
 def _shares(change):
@@ -49,28 +41,32 @@ async def _queue_by_queue(real, shares, worker):
 async def _counts_exhausted_jobs(real, shares, worker):
     queues = [queue for share in shares for queue in share.queues]
     before = sum([(await real.stats(queue)).dead for queue in queues])
-    jobs, empty = await real.claim_many(shares, worker)
+    jobs, empty, *_ = await real.claim_many(shares, worker)
     died = sum([(await real.stats(queue)).dead for queue in queues]) - before
     return Claimed(jobs[: max(sum(share.limit for share in shares) - died, 0)], empty)
 
 
 async def _unserved_queues_are_empty(real, shares, worker):
-    jobs, empty = await real.claim_many(shares, worker)
+    jobs, empty, *_ = await real.claim_many(shares, worker)
     unserved = {queue for share in shares for queue in share.queues} - {job.queue for job in jobs}
     return Claimed(jobs, unserved | set(empty))
 
 
-async def _a_slot_for_each_share(real, shares, worker, excluded):
-    slots = int(len(shares) > 1)
+async def _a_slot_for_each_share(real, shares, worker, excluded, slots):
     claims = [await real.claim_ahead([share], worker, excluded, slots=slots) for share in shares]
     return Claimed([job for claim in claims for job in claim.jobs], ())
 
 
-async def _bytes_per_queue(real, shares, worker):
-    if CLAIM_BYTES.get() is None:
+async def _drops_jobs_beyond_the_bytes(real, *args, max_bytes):
+    claimed = await real.claim_ahead(*args)
+    return claimed._replace(jobs=claimed.jobs[: 1 + max_bytes // len(claimed.jobs[0].payload)])
+
+
+async def _bytes_per_queue(real, shares, worker, max_bytes=None):
+    if max_bytes is None:
         return await real.claim_many(shares, worker)
     alone = [Share({queue: most}, most) for share in shares for queue, most in share.queues.items()]
-    return await real.claim_many(alone, worker)
+    return await real.claim_many(alone, worker, max_bytes=max_bytes)
 
 
 async def _read_then_claim(real, shares, worker):
@@ -208,6 +204,7 @@ _PATCHES = {
     "sizes.topics.wake": arguments("signal", lambda topics: (topics[:100],), where="tx"),
     "sizes.upkeep": arguments("locate_jobs", lambda refs: (refs[:100],)),
     "spi.claim_ahead": arguments("claim_ahead", lambda shares, worker, _: (shares, worker, ())),
+    "spi.claim_ahead.bytes": primitive("claim_ahead", _drops_jobs_beyond_the_bytes),
     "spi.claim_ahead.slots": primitive("claim_ahead", _a_slot_for_each_share),
     "spi.claim_many.bytes": primitive("claim_many", _bytes_per_queue),
     "spi.claim_many.claimable": primitive("claim_many", _counts_exhausted_jobs),
@@ -253,11 +250,7 @@ _PATCHES = {
     "spi.records.previews": primitive("get_previews", _size_in_characters),
     "spi.scan_prefixes": result("scan_prefixes", lambda pages: [page for page in pages if page]),
     "spi.finished.expiry": arguments("prune_finished", lambda limit: (limit + 1,)),
-    "spi.finished.settle": _settlements(
-        lambda each: (
-            each._replace(claim=Claim(*each.claim)) if type(each.claim) is KeepingClaim else each
-        )
-    ),
+    "spi.finished.settle": _settlements(lambda each: each._replace(finished=None)),
     "spi.finished.stored": primitive("forget_finished", lambda _real, refs: len(refs) - 1),
     "spi.waits.busy": result("reserve_jobs", lambda busy: {*busy, 1}),
     "spi.waits.delayed": arguments("locate_delayed", lambda queues, after: (queues, after - 1)),
@@ -268,7 +261,7 @@ _PATCHES = {
         "locate_waits", lambda found: [each for each in found if each[0].died_at is None]
     ),
     "spi.waits.resumes": primitive("settle", _resumes_without_a_claim),
-    "spi.waits.stored": _settlements(lambda each: each._replace(delay=int(each.delay))),
+    "spi.waits.stored": _settlements(lambda each: each._replace(wait=None)),
     "spi.settle.actions": _settlements(
         lambda each: each._replace(delay=0) if each.action == "release" else each
     ),

@@ -2,10 +2,8 @@
 
 from sabotage import Saboteur, nothing, primitive, result
 
-from alkstore_core.spi import Claimed
-
 _PATCHES = {
-    "claims": result("claim_many", lambda claimed: Claimed(*claimed, epoch="stale")),
+    "claims": result("claim_many", lambda claimed: claimed._replace(epoch="stale")),
     "decline": primitive("add_records_in", lambda real, epoch, writes: real.add_records(writes)),
     "read": primitive("read_epoch", lambda real: str(id(real.engine))),
     "records": nothing("put_records_in", value=True),

@@ -151,15 +151,16 @@ def _pinned_contract(found: Distribution) -> str:
     ]
     if pin.contains(current := Version(distribution(CORE).version), prereleases=True):
         allowed.append((major, minor))
-    # From 1.0, only a major release may break an engine.
-    breaking = (major + 1,) if major else (0, minor + 1)
-    if not allowed or not (0, 1) <= min(allowed) <= (major, minor) or max(allowed) >= breaking:
-        oldest = min(current, Version(f"{major}.{minor}.0"))  # A candidate precedes its release.
-        raise UncertifiableError(
-            f"{found.name} requires {CORE}{pin}, which does not pin the contract; "
-            f"use {CORE}>={oldest},<{'.'.join(map(str, breaking))}"
-        )
-    return ".".join(map(str, min(allowed)))
+    if not allowed or min(allowed) > (major, minor) or max(allowed)[0] > major:
+        fault = "does not pin the contract;"
+    elif min(allowed)[0] < major:
+        fault = f"allows a contract before {major}.0 that is no longer certified; port it, and"
+    else:
+        return ".".join(map(str, min(allowed)))
+    oldest = min(current, Version(f"{major}.{minor}.0"))  # A candidate precedes its release.
+    raise UncertifiableError(
+        f"{found.name} requires {CORE}{pin}, which {fault} use {CORE}>={oldest},<{major + 1}"
+    )
 
 
 def _record(found: Distribution) -> dict[str, str]:

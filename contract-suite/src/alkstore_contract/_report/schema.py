@@ -7,9 +7,11 @@ import hashlib
 import json
 import os
 import reprlib
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, get_args
 
 from attrs import frozen
+
+from alkstore_contract._report.verdict import State
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -17,7 +19,7 @@ if TYPE_CHECKING:
 
     from alkstore_contract._report.verdict import Expected, Verdict
 
-FORMAT = 1
+FORMAT = 2
 
 
 class ReportError(Exception):
@@ -42,7 +44,7 @@ class Report:
     """
 
     canonical: Mapping[str, Any]
-    """Reproducible data: contract, suite, core, engine, facts, outcomes, reasons and verdict."""
+    """Reproducible data: what was tested, the groups that it lacks, outcomes and the verdict."""
 
     run: Mapping[str, Any]
     """Time, platform, optional groups, durations and error texts. Comparisons ignore these."""
@@ -54,6 +56,10 @@ class Report:
     def verdict(self) -> str:
         """`conforms`, `does-not-conform` or `incomplete`."""
         return str(self.canonical["verdict"])
+
+    def in_state(self, *states: State) -> list[str]:
+        """Return the ids of the properties that have one of these states."""
+        return [i for i, o in self.canonical["outcomes"].items() if o["state"] in states]
 
     def as_json(self) -> str:
         """Return the report as the JSON text of its file."""
@@ -93,6 +99,7 @@ def make(
     canonical = {
         "format": FORMAT,
         "verdict": verdict.status,
+        "without": list(verdict.without),
         "contract": contract,
         "suite": {"version": suite.version, "digest": suite.digest},
         "core": {"version": core.version, "digest": core.digest},
@@ -128,10 +135,11 @@ def read(path: Path) -> Report:
     except (TypeError, KeyError):
         raise ReportError(f"{path} is not an alkstore-contract report") from None
     if version != FORMAT:
-        raise ReportError(f"{path} has the format {version!r}; this suite reads {FORMAT}")
-    # Reports written by release 0.1 have no `core`.
-    core = {"core": _CODE} if "core" in value["canonical"] else {}
-    _check(value, _SHAPE | {"canonical": _SHAPE["canonical"] | core}, str(path))
+        raise ReportError(
+            f"{path} has the format {version!r}, but this suite reads {FORMAT}; "
+            "write a new report with `alkstore-contract run`"
+        )
+    _check(value, _SHAPE, str(path))
     return Report(canonical=value["canonical"], run=value["run"], seal=value["seal"])
 
 
@@ -154,12 +162,14 @@ _SHAPE: dict[str, Any] = {
     "canonical": {
         "format": int,
         "verdict": {"conforms", "does-not-conform", "incomplete"},
+        "without": [str],
         "contract": str,
         "suite": _CODE,
+        "core": _CODE,
         "engine": _Maybe({"name": str, **_CODE}),
         "facts": _Maybe(_Each(_Maybe((str, int)))),
         "reasons": [str],
-        "outcomes": _Each({"state": {"held", "failed", "missing"}, "cases": int, "source": str}),
+        "outcomes": _Each({"state": set(get_args(State)), "cases": int, "source": str}),
     },
     "seal": str,
     "run": _Each(object),

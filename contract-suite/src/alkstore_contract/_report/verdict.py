@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from alkstore_contract._runner.execute import Outcome
     from alkstore_contract.properties import Property
 
-State = Literal["held", "failed", "missing"]
+State = Literal["held", "failed", "missing", "inapplicable"]
 Status = Literal["conforms", "does-not-conform", "incomplete"]
 
 UNSELECTED = "it was not selected"
@@ -28,6 +28,8 @@ class Expected:
 
     digest: str
     cases: int
+    needs: str | None = None
+    """The optional group without which the property does not apply."""
 
 
 @frozen(kw_only=True)
@@ -37,7 +39,7 @@ class Standing:
     state: State
     cases: int
     why: str | None = None
-    """The property's error, or why it has no valid result. `None` if the property passed."""
+    """The property's error, or why it has no valid result. `None` otherwise."""
 
 
 @frozen(kw_only=True)
@@ -51,6 +53,9 @@ class Verdict:
     reasons: tuple[str, ...]
     """The reasons why the run is incomplete, other than missing properties."""
 
+    without: tuple[str, ...]
+    """The optional groups that the engine lacks, and whose properties are `inapplicable`."""
+
     def in_state(self, state: State) -> dict[str, Standing]:
         """Return the properties that have the given state, by id."""
         return {id_: s for id_, s in self.standings.items() if s.state == state}
@@ -61,7 +66,7 @@ def expectations(manifest: Mapping[str, Property]) -> dict[str, Expected]:
 
     Call this only in a process that has run no engine code, which could have patched the suite.
     """
-    return {id_: Expected(digest=p.digest, cases=p.runs) for id_, p in manifest.items()}
+    return {i: Expected(digest=p.digest, cases=p.runs, needs=p.needs) for i, p in manifest.items()}
 
 
 def judge(
@@ -70,12 +75,13 @@ def judge(
     *,
     lost: Mapping[str, str] | None = None,
     reasons: Sequence[str] = (),
+    without: Sequence[str] = (),
 ) -> Verdict:
     """Compute the verdict of a run from its outcomes.
 
     `lost` maps each property that was skipped or crashed to the reason. Any other property passes
     ("held") if it has at least one outcome, and each outcome reports all cases, the expected source
-    digest and no error.
+    digest and no error. A property without outcomes that needs a group in `without` does not apply.
 
     Any error makes the verdict `does-not-conform`. Otherwise a missing property or any entry in
     `reasons` makes the verdict `incomplete`.
@@ -87,16 +93,18 @@ def judge(
     reasons = [*reasons, *(f"{id_} is not a property of this suite" for id_ in unknown)]
     lost = lost or {}
     standings = {
-        id_: _standing(wanted, records.get(id_, []), lost.get(id_))
+        id_: Standing(state="inapplicable", cases=0)
+        if wanted.needs in without and id_ not in records
+        else _standing(wanted, records.get(id_, []), lost.get(id_))
         for id_, wanted in sorted(expected.items())
     }
     states = {standing.state for standing in standings.values()}
     status: Status = "conforms"
     if "failed" in states:
         status = "does-not-conform"
-    elif states != {"held"} or reasons:
+    elif states - {"inapplicable"} != {"held"} or reasons:
         status = "incomplete"
-    return Verdict(status=status, standings=standings, reasons=tuple(reasons))
+    return Verdict(status=status, standings=standings, reasons=tuple(reasons), without=(*without,))
 
 
 def _standing(expected: Expected, records: list[Outcome], lost: str | None) -> Standing:
@@ -112,6 +120,11 @@ def _standing(expected: Expected, records: list[Outcome], lost: str | None) -> S
     if why is None and any(record.cases != expected.cases for record in records):
         why = f"{cases} of its {expected.cases} cases ran"
     return Standing(state="held" if why is None else "missing", cases=cases, why=why)
+
+
+def limitation(without: Sequence[str], count: int) -> str:
+    """Say which groups an engine lacks, and that `count` properties therefore did not apply."""
+    return f"the engine has no {' and no '.join(without)}, so {count} properties did not apply"
 
 
 def gist(why: str) -> str:

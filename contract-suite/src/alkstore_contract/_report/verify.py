@@ -19,7 +19,7 @@ from alkstore_contract._report.digests import (
 )
 from alkstore_contract._report.schema import ReportError, read, seal
 from alkstore_contract._report.verdict import expectations
-from alkstore_contract.properties import required_by
+from alkstore_contract.properties import may_lack, required_by
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -50,6 +50,7 @@ def objections(report: Report) -> list[str]:
         *_about_the_engine(report),
         *_about_core(report),
         *_about_the_suite(report),
+        *_about_missing_groups(report),
     ]
 
 
@@ -83,7 +84,7 @@ def _about_itself(report: Report) -> Iterator[str]:
         yield "The report was edited after it was made."
     if report.verdict != "conforms":
         yield f"The report's verdict is {report.verdict}."
-    elif wanting := [i for i, o in report.canonical["outcomes"].items() if o["state"] != "held"]:
+    elif wanting := report.in_state("failed", "missing"):
         yield f"The verdict is conforms, but these did not hold: {', '.join(wanting)}."
     elif report.canonical["reasons"]:
         yield f"The verdict is conforms, despite: {'; '.join(report.canonical['reasons'])}."
@@ -119,10 +120,10 @@ def _about_the_engine(report: Report) -> Iterator[str]:
 
 
 def _about_core(report: Report) -> Iterator[str]:
-    core = report.canonical.get("core")
+    core = report.canonical["core"]
     # An engine may work with several releases of core, so compare digests only if the installed
     # release is the one in the report.
-    if core is None or core["digest"] is None or core["version"] != version(CORE):
+    if core["digest"] is None or core["version"] != version(CORE):
         return
     try:
         if core["digest"] != code_digest(installed(CORE)):
@@ -156,6 +157,18 @@ def _about_the_suite(report: Report) -> Iterator[str]:
         partly = outcome["state"] == "held" and outcome["cases"] != wanted.cases
         if partly or outcome["source"] != wanted.digest:
             yield f"The result of {id_} does not match this suite's property."
+
+
+def _about_missing_groups(report: Report) -> Iterator[str]:
+    without, engine = report.canonical["without"], report.canonical["engine"]
+    if engine and (needed := sorted({*without} - may_lack(engine["name"]))):
+        yield f"{engine['name']} cannot be certified without: {', '.join(needed)}."
+    exempt = {id_ for id_, p in required_by(_contract(report)).items() if p.needs in without}
+    omitted = {*report.in_state("inapplicable")}
+    if dropped := sorted(omitted - exempt):
+        yield f"The report leaves out properties that apply to the engine: {', '.join(dropped)}."
+    if tested := sorted(exempt - omitted):
+        yield f"The engine is said to lack a group that these need: {', '.join(tested)}."
 
 
 def _flat(value: Any, where: str = "") -> Mapping[str, str]:

@@ -88,7 +88,10 @@ def conduct(
         reasons += doubts
     contract = contract_of(gathered.distribution)
     expected = expectations(required_by(contract))
-    verdict = judge(expected, gathered.outcomes, lost=lost | gathered.lost, reasons=reasons)
+    lost |= gathered.lost
+    verdict = judge(
+        expected, gathered.outcomes, lost=lost, reasons=reasons, without=gathered.without
+    )
     return make(
         verdict,
         expected,

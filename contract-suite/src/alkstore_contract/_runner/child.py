@@ -1,7 +1,7 @@
 """The child process that runs properties against an engine.
 
-It reads one property id per line and writes JSON lines: first the engine's name and facts, then
-each case's start and each property's outcome, and finally the number of outcomes.
+It reads one property id per line and writes JSON lines: first the engine's name, facts and optional
+groups, then each case's start and each property's outcome, and finally the number of outcomes.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ def main(named: str) -> int:
     if harness is None:
         return 1
     distribution, facts = harness.distribution, asdict(harness.facts)
-    say(distribution=distribution, facts=facts)
+    say(distribution=distribution, facts=facts, groups=asyncio.run(find_groups(harness)))
     doubts = []
     count = 0
     for id_ in _heard(orders):
@@ -60,14 +60,13 @@ def main(named: str) -> int:
             doubts = ["the harness changed its facts during the run"]
         say(outcome=asdict(outcome))
         count += 1
-    groups = asyncio.run(find_groups(harness))
     if parts := integrity.changed(pristine):
         more = f" and {len(parts) - NAMED} more" if len(parts) > NAMED else ""
         doubts.append(f"the engine patched the suite: {', '.join(parts[:NAMED])}{more}")
     engine = digest_of_imported(distribution, type(harness).__module__)
     suite = digest_of_imported(DISTRIBUTION, __package__)
     core = digest_of_imported(CORE, "alkstore_core")
-    say(final=count, engine=engine, suite=suite, core=core, doubts=doubts, groups=groups)
+    say(final=count, engine=engine, suite=suite, core=core, doubts=doubts)
     return 0
 
 

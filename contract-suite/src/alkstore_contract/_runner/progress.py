@@ -53,8 +53,8 @@ class Progress:
     def tell(self, id_: str, what: Outcome | str | None) -> None:
         """Count a finished property. `what` is its outcome, or a description of its crash.
 
-        If `what` is `None`, the property is newer than the engine's contract version and was not
-        run, so it is subtracted from the total.
+        If `what` is `None`, the property does not apply to the engine and was not run, so it is
+        subtracted from the total.
         """
         if what is None:
             self._total -= 1

@@ -13,11 +13,11 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 from attrs import Factory, define, evolve
-from packaging.version import Version
 
 from alkstore_contract._report.digests import UncertifiableError, contract_of, installed, unpinned
 from alkstore_contract._report.verdict import Expected, judge
 from alkstore_contract._runner.execute import Outcome
+from alkstore_contract.properties import is_required
 
 if TYPE_CHECKING:
     import pytest
@@ -45,6 +45,7 @@ class Accounting:
     def __init__(self) -> None:
         self._nodes: dict[str, _Node] = {}
         self._engines: set[str] = set()
+        self._without: set[tuple[str, ...]] = set()
 
     def hear(self, report: pytest.TestReport, id_: str) -> None:
         """Record the report of one test phase."""
@@ -53,6 +54,7 @@ class Accounting:
             if key == RECORD:
                 fields = dict(_object(value))
                 self._engines.add(fields.pop("engine"))
+                self._without.add(tuple(fields.pop("without")))
                 outcome = Outcome(**fields)
                 # If a plugin reruns a test, later reports repeat the outcomes of the earlier
                 # attempts, so skip duplicates.
@@ -91,7 +93,10 @@ class Accounting:
             elif not node.records:
                 lost[node.id] = "it left no record: the test is not part of the suite"
         contract = contract_of(min(self._engines, default=None))
-        return judge(_pristine(contract), outcomes, lost=lost, reasons=self._reasons())
+        # If the tests disagree on what the engine lacks, those that were skipped count as missing.
+        without = min(self._without, key=len, default=())
+        reasons = self._reasons()
+        return judge(_pristine(contract), outcomes, lost=lost, reasons=reasons, without=without)
 
     def _reasons(self) -> list[str]:
         if len(self._engines) != 1:
@@ -118,9 +123,9 @@ def _pristine(contract: str) -> dict[str, Expected]:
         encoding="utf-8",
     )
     return {
-        prop["id"]: Expected(digest=prop["digest"], cases=prop["runs"])
+        prop["id"]: Expected(digest=prop["digest"], cases=prop["runs"], needs=prop["needs"])
         for prop in json.loads(listed.stdout)
-        if Version(prop["since"]) <= Version(contract)
+        if is_required(prop["since"], contract)
     }
 
 

@@ -16,6 +16,7 @@ from attrs import Factory, define
 
 from alkstore_contract._report.digests import contract_of
 from alkstore_contract._runner.execute import Outcome
+from alkstore_contract._runner.groups import lacking
 from alkstore_contract._time_limits import scaled
 from alkstore_contract.properties import quickest_first, required_by
 
@@ -52,6 +53,9 @@ class Gathered:
     facts: dict[str, Any] | None = None
     groups: dict[str, Any] = Factory(dict)
 
+    without: list[str] = Factory(list)
+    """The optional groups whose properties do not apply to the engine."""
+
     engine: set[tuple[str | None, str | None]] = Factory(set)
     """The hash of the engine's code according to each child process.
 
@@ -75,9 +79,9 @@ async def gather(
     """Run the properties in `jobs` child processes, replacing any process that crashes.
 
     `tell` is called with each property's id and one of: its outcome, a description of its crash, or
-    `None` if the property is newer than the engine's contract. Results are added to `gathered` as
-    they arrive, so they survive cancellation. Raises `UnknownHarnessError` if there is no such
-    harness.
+    `None` if the property is newer than the engine's contract or needs a group that it lacks.
+    Results are added to `gathered` as they arrive, so they survive cancellation. Raises
+    `UnknownHarnessError` if there is no such harness.
     """
     waiting = deque(quickest_first(properties))
     unknown = None
@@ -115,9 +119,10 @@ async def _work(
                 waiting.clear()
                 return
             required = required_by(contract_of(gathered.distribution))
-            for newer in [prop for prop in waiting if prop.id not in required]:
-                waiting.remove(newer)
-                tell(newer.id, None)
+            for prop in list(waiting):
+                if prop.id not in required or prop.needs in gathered.without:
+                    waiting.remove(prop)
+                    tell(prop.id, None)
             counted = 0
             while waiting:
                 prop = waiting.popleft()
@@ -148,10 +153,12 @@ async def _greet(child: _Child, gathered: Gathered) -> bool:
     if "unusable" in hello:
         gathered.reasons[f"the harness cannot be used: {hello['unusable']}"] = None
         return False
-    said = hello["distribution"], hello["facts"]
-    if gathered.facts is not None and said != (gathered.distribution, gathered.facts):
+    said = hello["distribution"], hello["facts"], lacking(hello["distribution"], hello["groups"])
+    known = gathered.distribution, gathered.facts, gathered.without
+    if gathered.facts is not None and said != known:
         gathered.reasons["the harness did not give the same facts in all processes"] = None
-    gathered.distribution, gathered.facts = said
+    gathered.distribution, gathered.facts, gathered.without = said
+    gathered.groups |= hello["groups"]
     return True
 
 
@@ -180,7 +187,6 @@ async def _part(child: _Child, counted: int, gathered: Gathered) -> None:
         detail = f"a process reported {final.get('final')} properties instead of {counted}"
         gathered.reasons[detail] = None
     gathered.reasons.update(dict.fromkeys(final["doubts"]))
-    gathered.groups |= final["groups"]
     gathered.engine.add(tuple(final["engine"]))
     gathered.suite.add(tuple(final["suite"]))
     gathered.core.add(tuple(final["core"]))

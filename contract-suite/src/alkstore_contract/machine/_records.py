@@ -1,4 +1,4 @@
-"""Random test steps for contract 0.2: key-value records, lookup by job ref, and rescheduling."""
+"""Random test steps for key-value records, lookup by job ref, and rescheduling."""
 
 from __future__ import annotations
 

@@ -23,9 +23,7 @@ T = TypeVar("T")
 
 _OLD = "old snapshot"
 
-operation = functools.partial(
-    prop, decided="Transactions/The caller's", since="0.7", cases=("up to date", _OLD)
-)
+operation = functools.partial(prop, decided="Transactions/The caller's", cases=("up to date", _OLD))
 
 
 async def work(case: Case, app: App, stop: StopToken | None = None) -> None:
@@ -99,7 +97,7 @@ class Application:
 
     async def _stored(self) -> list[object]:
         session = Direct(self.store, MODES[0]).session
-        records = await session.scan_records("", "", 999)
+        records = await session.scan_records("", "", 999) if session.stores_records else []
         jobs = await session.dump("jobs", None, 99)
         return [*records, *jobs, await traces(self.store)]
 

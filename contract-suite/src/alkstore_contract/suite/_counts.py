@@ -134,7 +134,7 @@ async def next_due(case: Case) -> None:
         )
 
 
-@_prop("sizes.queues.claim_many", since="0.3")
+@_prop("sizes.queues.claim_many")
 async def claim_many(case: Case) -> None:
     """One `claim_many` covers over 1,000 queues, in one share or in a share each."""
     on = await direct(case)
@@ -149,7 +149,7 @@ async def claim_many(case: Case) -> None:
     _expect_all([job.id for job in claimed.jobs], ids[::-1], "jobs of a share for each queue")
 
 
-@_prop("sizes.queues.settle", since="0.3")
+@_prop("sizes.queues.settle")
 async def settle(case: Case) -> None:
     """One `settle` ends claims of over 1,000 queues and wakes hundreds of them."""
     on, other = await direct(case), await direct(case)
@@ -167,7 +167,7 @@ async def settle(case: Case) -> None:
     _expect_all(sorted(await on.session.names("queue")), [on.name, *left], "queues with a job")
 
 
-@_prop("sizes.queues.extend_many", since="0.3")
+@_prop("sizes.queues.extend_many")
 async def extend_many(case: Case) -> None:
     """One `extend_many` extends claims of over 1,000 queues."""
     on = await direct(case)
@@ -177,7 +177,7 @@ async def extend_many(case: Case) -> None:
     _expect_all(list(due.values()), [501] * _MANY, "seconds until the claims expire")
 
 
-@_prop("sizes.settlement", since="0.3")
+@_prop("sizes.settlement", needs="tasks")
 async def settlement(case: Case) -> None:
     """One settlement writes over 1,000 records, deletes as many, and enqueues to as many queues."""
     on = await direct(case)
@@ -194,7 +194,7 @@ async def settlement(case: Case) -> None:
     _expect_all(sorted(await session.names("queue")), _NAMES, "queues with a follow-up job")
 
 
-@_prop("sizes.queues.insert_many", since="0.3")
+@_prop("sizes.queues.insert_many")
 async def insert_many(case: Case) -> None:
     """One `insert_many` enqueues to over 1,000 queues."""
     on = await direct(case)
@@ -203,7 +203,7 @@ async def insert_many(case: Case) -> None:
     _expect_all(sorted(await on.session.names("queue")), _NAMES, "queues with a job")
 
 
-@_prop("sizes.flows", since="0.3")
+@_prop("sizes.flows", needs="tasks")
 async def flows(case: Case) -> None:
     """One call promotes the jobs of over 1,000 queues, or swaps or scans as many records."""
     on = await direct(case)
@@ -220,7 +220,7 @@ async def flows(case: Case) -> None:
     _expect_all([each.version for page in pages for each in page], _NAMES, "scan_prefixes")
 
 
-@_prop("sizes.upkeep", since="0.3")
+@_prop("sizes.upkeep", needs="tasks")
 async def upkeep(case: Case) -> None:
     """One call sweeps over 1,000 unclaimed jobs, lists their deaths or locates them."""
     on = await direct(case)

@@ -23,7 +23,7 @@ async def _enqueue(on: Application, options: CallOptions, number: int, tx: objec
     return (await on.note.using(**options).using(tx=tx).enqueue(number)).id
 
 
-@operation("joins.operations.key_freed")
+@operation("joins.operations.key_freed", needs="tasks")
 async def key_freed(case: Case, age: str) -> None:
     """A joined enqueue is not dropped as a duplicate of a job that has ended."""
     if not (on := await application(case, age)):
@@ -38,7 +38,7 @@ async def key_freed(case: Case, age: str) -> None:
         expect_equal(on.ran, [1, 2], f"jobs that ran, with {options}")
 
 
-@operation("joins.operations.key_taken")
+@operation("joins.operations.key_taken", needs="tasks")
 async def key_taken(case: Case, age: str) -> None:
     """A joined enqueue returns the key's latest holder, and adds no second job."""
     if not (on := await application(case, age)):
@@ -54,7 +54,7 @@ async def key_taken(case: Case, age: str) -> None:
     expect_equal(on.ran, [], "jobs besides the holders")
 
 
-@operation("joins.operations.key_batch")
+@operation("joins.operations.key_batch", needs="tasks")
 async def key_batch(case: Case, age: str) -> None:
     """A joined batch takes exactly the free keys, and `find` sees its uncommitted jobs."""
     if not (on := await application(case, age)):
@@ -76,7 +76,7 @@ async def key_batch(case: Case, age: str) -> None:
     expect_equal(sorted(on.ran), [-2, 1, 3], "jobs that ran")
 
 
-@operation("joins.operations.idempotency", since="0.8")
+@operation("joins.operations.idempotency", needs="tasks")
 async def idempotency(case: Case, age: str) -> None:
     """A joined call returns the first job with its idempotency key, until that key expires."""
     if not (on := await application(case, age)):
@@ -101,7 +101,7 @@ async def idempotency(case: Case, age: str) -> None:
         expect_equal(on.ran, [1, 3], f"jobs that ran, with {options}")
 
 
-@operation("joins.operations.replace")
+@operation("joins.operations.replace", needs="tasks")
 async def replace(case: Case, age: str) -> None:
     """A joined `replace`, if supported, overwrites a pending job but not one that has run."""
     if not (on := await application(case, age)):
@@ -120,7 +120,7 @@ async def replace(case: Case, age: str) -> None:
     expect_equal(on.ran, [2, 3], "jobs that ran")
 
 
-@operation("joins.operations.once")
+@operation("joins.operations.once", needs="tasks")
 async def once(case: Case, age: str) -> None:
     """`once` is true in one committed transaction, and raises after its job has ended."""
     if not (on := await application(case, age)):

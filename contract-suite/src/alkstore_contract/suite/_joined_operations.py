@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from alkstore_contract.case import Case
 
 
-@operation("joins.operations.signals")
+@operation("joins.operations.signals", needs="tasks")
 async def signals(case: Case, age: str) -> None:
     """A joined signal reaches a workflow of any age, unless another signal came first."""
     if not (on := await application(case, age)):
@@ -37,7 +37,7 @@ async def signals(case: Case, age: str) -> None:
     expect_equal(await on.commit(lambda tx: ref.signal("c", tx=tx)), False, "a signal to no job")
 
 
-@operation("joins.operations.messages")
+@operation("joins.operations.messages", needs="tasks")
 async def messages(case: Case, age: str) -> None:
     """Joined messages reach a workflow of any age once, after those committed earlier."""
     if not (on := await application(case, age)):
@@ -58,7 +58,7 @@ async def messages(case: Case, age: str) -> None:
     expect_equal(on.ran, [1, 2, 3], "received messages")
 
 
-@operation("joins.operations.groups")
+@operation("joins.operations.groups", needs="tasks")
 async def groups(case: Case, age: str) -> None:
     """Joined jobs run after the earlier jobs of their group, also if sent by name."""
     if not (on := await application(case, age)):
@@ -76,7 +76,7 @@ async def groups(case: Case, age: str) -> None:
     expect_equal(on.ran, [1, 2, 3], "jobs in the order they ran")
 
 
-@operation("joins.operations.schedules")
+@operation("joins.operations.schedules", needs="tasks")
 async def schedules(case: Case, age: str) -> None:
     """A joined transaction replaces or deletes the latest version of a task's schedule."""
     if not (on := await application(case, age)):
@@ -93,7 +93,7 @@ async def schedules(case: Case, age: str) -> None:
     expect_equal(on.ran, [2], "scheduled jobs that ran")
 
 
-@operation("joins.operations.cancel")
+@operation("joins.operations.cancel", needs="tasks")
 async def cancel(case: Case, age: str) -> None:
     """Cancelling through a joined store deletes a pending job, but not a claimed one."""
     if not (on := await application(case, age)):
@@ -148,7 +148,9 @@ _INTERFACE = (
 )
 
 
-@operation("joins.operations.interface", cases=[f"spi.{name}" for name in _INTERFACE])
+@operation(
+    "joins.operations.interface", cases=[f"spi.{name}" for name in _INTERFACE], needs="tasks"
+)
 async def interface(case: Case, other: str) -> None:
     """The methods that tasks call in a joined transaction keep their `spi` properties there."""
     if case.facts.sql_join != "none":

@@ -12,7 +12,7 @@ from alkstore_contract.suite._direct import direct
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
 
-_prop = functools.partial(prop, decided="Queues/Job control", since="0.4")
+_prop = functools.partial(prop, decided="Queues/Job control")
 
 
 @_prop("spi.list_unreported")
@@ -44,7 +44,7 @@ async def queues_to_sweep(case: Case) -> None:
     expect(await on.session.queues_to_sweep([on.other]) == {on.other}, "a queue was not asked for")
 
 
-@_prop("spi.list_claims", since="0.5")
+@_prop("spi.list_claims")
 async def list_claims(case: Case) -> None:
     """`list_claims` returns a queue's valid and expired claims, and no other job."""
     on = await direct(case)

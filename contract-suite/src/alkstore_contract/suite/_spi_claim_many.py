@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from alkstore_contract.case import Case
     from alkstore_core.spi import Claimed
 
-_prop = functools.partial(prop, decided="Queues/Across queues", since="0.3")
+_prop = functools.partial(prop, decided="Queues/Across queues")
 
 
 def _share(limit: int, *queues: str) -> Share:
@@ -97,7 +97,7 @@ async def limits(case: Case) -> None:
     expect_equal(ready, [0, 1, 2, 1, 4], "ready jobs left in each queue")
 
 
-@_prop("spi.claim_ahead", since="0.4", cases=EXTREME)
+@_prop("spi.claim_ahead", cases=EXTREME)
 async def ahead(case: Case, mode: str) -> None:
     """`claim_ahead` neither takes nor passes a job that must not be prefetched."""
     await case.advance(WIDE)
@@ -128,7 +128,7 @@ async def ahead(case: Case, mode: str) -> None:
         expect_equal(len(await _take(on, share)), 4 - len(allowed), "jobs left to claim")
 
 
-@_prop("spi.claim_ahead.slots", since="0.5")
+@_prop("spi.claim_ahead.slots")
 async def ahead_with_slots(case: Case) -> None:
     """`claim_ahead` takes at most `slots` jobs that must not be prefetched, and skips none."""
     on = await direct(case)
@@ -146,6 +146,20 @@ async def ahead_with_slots(case: Case) -> None:
         rest = await on.session.claim_many(shares, on.worker)
         expect_equal(_ids(rest), ids[count:], "jobs left to claim")
         expect_equal({job.queue for job in rest.jobs} & {*claimed.empty}, set(), "empty queues")
+
+
+@_prop("spi.claim_ahead.bytes", since="2.0")
+async def ahead_bytes(case: Case) -> None:
+    """With `max_bytes`, `claim_ahead` neither skips, loses nor hides a job."""
+    on = await direct(case)
+    size, shares = len(on.payload), [_share(9, "a", "b")]
+    for max_bytes in (1, size + 1, WIDE):
+        ids = await on.insert(3, "b", priority=1) + await on.insert(1, "a", priority=0)
+        claimed = await on.session.claim_ahead(shares, on.worker, (), max_bytes=max_bytes)
+        rest = (await on.session.claim_many(shares, on.worker)).jobs
+        wanted = [{"id": job_id, "attempts": 1} for job_id in ids]
+        expect_rows(claimed.jobs + rest, wanted, f"with max_bytes = {max_bytes}, and then the rest")
+        expect_equal({job.queue for job in rest} & {*claimed.empty}, set(), "empty queues")
 
 
 @_prop("spi.claim_many.claimable", cases=EXTREME)

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from alkstore_contract.case import Case
     from alkstore_contract.suite._direct import Direct
 
-_prop = functools.partial(prop, decided="Queues/Job control", since="0.4")
+_prop = functools.partial(prop, decided="Queues/Job control")
 
 
 def _finished(on: Direct, number: int, keep_until: int, job_id: int = 1) -> FinishedJob:

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from alkstore_contract.case import Case
     from alkstore_core import Job
 
-_prop = functools.partial(prop, decided="Queues/Job control", since="0.3")
+_prop = functools.partial(prop, decided="Queues/Job control", needs="tasks")
 
 
 @_prop("spi.promote_many", cases=EXTREME)

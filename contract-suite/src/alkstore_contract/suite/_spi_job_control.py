@@ -22,7 +22,7 @@ from alkstore_core.spi import Claim, Topic
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
 
-_prop = functools.partial(prop, decided="Queues/Job control", since="0.2")
+_prop = functools.partial(prop, decided="Queues/Job control", needs="tasks")
 
 
 @_prop("spi.find_jobs", cases=EXTREME)
@@ -126,7 +126,7 @@ async def reschedule_wakes(case: Case, mode: str) -> None:
                 raise UnmetError(f"{method} did not signal its topic") from None
 
 
-@prop("spi.release_delay", decided="Queues/Handle", since="0.2")
+@prop("spi.release_delay", decided="Queues/Handle", needs="tasks")
 async def release_delay(case: Case) -> None:
     """`JobHandle.release(delay)` hides the job for that long and does not use up an attempt."""
     queue = (await case.store()).queue("work")
@@ -143,7 +143,7 @@ async def release_delay(case: Case) -> None:
     expect_equal((await claim(queue)).job.attempts, 1, "attempts")
 
 
-@prop("spi.precise_now", decided="Time", since="0.2")
+@prop("spi.precise_now", decided="Time")
 async def precise_now(case: Case) -> None:
     """`precise_now` reads the same clock as `now`, whether injected or the engine's own."""
     injected = (await direct(case)).engine

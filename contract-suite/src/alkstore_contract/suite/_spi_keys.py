@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_prop = functools.partial(prop, decided="Records/Busy keys", since="0.3")
+_prop = functools.partial(prop, decided="Records/Busy keys", needs="tasks")
 
 _USES: Final = ("added", "changed", "deleted", "locked", "reserved", "new")
 """The record keys in the `busy` test, each named after what its open transaction does to it."""
@@ -103,7 +103,7 @@ async def reserve_record(case: Case, mode: str) -> None:
     expect_equal(await session.get_records(keys), [kept, *created], "records")
 
 
-@_prop("spi.keys.add_or_lock", since="0.5", cases=EXTREME)
+@_prop("spi.keys.add_or_lock", cases=EXTREME)
 async def add_or_lock(case: Case, mode: str) -> None:
     """`add_or_lock_records` creates the absent or expired records, and returns their keys."""
     on = await direct(case, mode)
@@ -264,7 +264,7 @@ async def up_to_date(case: Case) -> None:
             expect_equal(await tx.locate_latest(ref(0)), None, "locate_latest of an acked job")
 
 
-@prop("spi.shortcuts.unique", decided="Records", since="0.5", cases=EXTREME)
+@prop("spi.shortcuts.unique", decided="Records", cases=EXTREME, needs="tasks")
 async def insert_unique(case: Case, mode: str) -> None:
     """`try_insert_unique` stores a job with its free key, names the live holder, or declines."""
     on = await direct(case, mode)
@@ -286,7 +286,7 @@ async def insert_unique(case: Case, mode: str) -> None:
         expect_equal(stored, [job[:2]] if answer == own else [], f"job, holder {state}")
 
 
-@prop("spi.shortcuts.once", decided="Records", since="0.8", cases=EXTREME)
+@prop("spi.shortcuts.once", decided="Records", cases=EXTREME, needs="tasks")
 async def insert_once(case: Case, mode: str) -> None:
     """`try_insert_once` stores a job with its unused key, names the first call, or declines."""
     on = await direct(case, mode)
@@ -306,7 +306,7 @@ async def insert_once(case: Case, mode: str) -> None:
         expect_equal(stored, [job[:2]] if answer == own else [], f"job, key {key}")
 
 
-@prop("spi.replace_jobs", decided="Queues/Job control", since="0.5", cases=EXTREME)
+@prop("spi.replace_jobs", decided="Queues/Job control", cases=EXTREME, needs="tasks")
 async def replace_jobs(case: Case, mode: str) -> None:
     """`replace_jobs`, if supported, overwrites only unattempted jobs that are as they were read."""
     on = await direct(case, mode)
@@ -338,7 +338,7 @@ async def replace_jobs(case: Case, mode: str) -> None:
     expect_equal(replaced, wanted, "replaced jobs")
 
 
-@prop("spi.shortcuts.replace", decided="Records", since="0.5", cases=EXTREME)
+@prop("spi.shortcuts.replace", decided="Records", cases=EXTREME, needs="tasks")
 async def replace_unique(case: Case, mode: str) -> None:
     """`try_replace_unique` overwrites a holder only if nothing rules that out, or declines."""
     on = await direct(case, mode)
@@ -357,7 +357,7 @@ async def replace_unique(case: Case, mode: str) -> None:
         expect_equal(stored, [job.payload if answer else on.payload], f"job, holder {state}")
 
 
-@prop("spi.shortcuts.in_line", decided="Records", since="0.5", cases=EXTREME)
+@prop("spi.shortcuts.in_line", decided="Records", cases=EXTREME, needs="tasks")
 async def insert_in_line(case: Case, mode: str) -> None:
     """`try_insert_in_line` stores a waiting job and both records, or nothing."""
     on = await direct(case, mode)
@@ -375,7 +375,7 @@ async def insert_in_line(case: Case, mode: str) -> None:
     expect_equal(await on.session.scan_records("", "", 9), wanted, "records")
 
 
-@prop("sizes.keys", decided="Records/Busy keys", since="0.3")
+@prop("sizes.keys", decided="Records/Busy keys", needs="tasks")
 async def many(case: Case) -> None:
     """One call peeks at or discards over 1,000 records."""
     session, keys = (await direct(case)).session, [ref(number) for number in range(1_050)]

@@ -15,7 +15,7 @@ from alkstore_core.spi import NewWait, Settlement
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
 
-_prop = functools.partial(prop, decided="Queues/Across queues", since="0.8", cases=EXTREME)
+_prop = functools.partial(prop, decided="Queues/Across queues", cases=EXTREME)
 
 
 @_prop("spi.many_queues.stats")

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from alkstore_contract.case import Case
     from alkstore_core.spi import RecordPreview, StoredRecord
 
-_prop = functools.partial(prop, decided="Records", since="0.3")
+_prop = functools.partial(prop, decided="Records", needs="tasks")
 
 
 def _expect_previews(

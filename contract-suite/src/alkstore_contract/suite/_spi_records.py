@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from alkstore_contract.case import Case
     from alkstore_core.spi import Session
 
-_prop = functools.partial(prop, decided="Records", since="0.2")
+_prop = functools.partial(prop, decided="Records", needs="tasks")
 
 
 def _write(key: str, version: str = "old", ttl: int | None = None) -> RecordWrite:
@@ -41,6 +41,7 @@ async def fields(case: Case, mode: str) -> None:
         expect_equal(await session.get_records([key, on.text("l", 1024)]), rows, f"get, {what}")
         expect_equal(await session.scan_records(key, "", WIDE), rows, f"scan, {what}")
 
+    expect_equal(on.engine.auto.stores_records, True, "`stores_records`")
     await session.add_records([full])
     await check(full, now + WIDE, "add_records")
     for write, expires_at in ((bare, None), (full._replace(ttl=LAST), LAST), (full, now + WIDE)):
@@ -180,7 +181,7 @@ async def race(case: Case) -> None:
     expect_equal(sum(await asyncio.gather(*deletes)), 1, "deletes")
 
 
-@prop("spi.records.copy", decided="Copy", since="0.2")
+@prop("spi.records.copy", decided="Copy", needs="tasks")
 async def copy(case: Case) -> None:
     """A copy keeps records, and the refs that tie them to live and dead jobs."""
     on = await direct(case)

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from alkstore_contract.case import Case
     from alkstore_contract.suite._direct import Direct
 
-_prop = functools.partial(prop, decided="Queues/Searching", since="0.6")
+_prop = functools.partial(prop, decided="Queues/Searching")
 
 _ERRORS: Final = ("TIMEOUT at 5%", f"{'é😀' * 100}\na_b timeout", "C:\\axb /5 [x]*")
 _MATCHES: Final = {

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from alkstore_contract.suite._direct import Direct
     from alkstore_core.spi import Scan
 
-_prop = functools.partial(prop, decided="Queues/Searching", since="0.6")
+_prop = functools.partial(prop, decided="Queues/Searching")
 
 _TOP, _BOTTOM = Position(I64_MAX, 0), Position(-I64_MAX, 0)
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from alkstore_contract.suite._direct import Direct
     from alkstore_core import Job
 
-_prop = functools.partial(prop, decided="Queues/Searching", since="0.6")
+_prop = functools.partial(prop, decided="Queues/Searching")
 
 I64_MAX: Final = 2**63 - 1
 EVERYTHING: Final = Scan(

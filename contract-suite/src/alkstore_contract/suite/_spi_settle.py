@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from alkstore_contract.suite._direct import Action
     from alkstore_core import Job
 
-_prop = functools.partial(prop, decided="Queues/Across queues", since="0.3")
+_prop = functools.partial(prop, decided="Queues/Across queues", needs="tasks")
 
 
 def ending(job: Job, action: Action, delay: int = 0, error: str | None = None) -> Settlement:

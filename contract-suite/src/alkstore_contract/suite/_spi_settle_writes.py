@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from alkstore_core import Job
     from alkstore_core.spi import Session
 
-_prop = functools.partial(prop, decided="Queues/Across queues", since="0.3")
+_prop = functools.partial(prop, decided="Queues/Across queues")
 
 _ACTIONS: Final[tuple[Action, ...]] = ("ack", "retry", "dead", "release", "refund")
 _NEXT: Final = "next"
@@ -75,7 +75,7 @@ def _atomic(on: Direct) -> Session:
     return on.session if on.session.settles_atomically else Direct(on.store, EXTREME[1]).session
 
 
-@_prop("spi.settle.writes", cases=EXTREME)
+@_prop("spi.settle.writes", cases=EXTREME, needs="tasks")
 async def writes(case: Case, mode: str) -> None:
     """A settlement's records, deletions and jobs work as the single methods do."""
     on = await direct(case, mode)
@@ -123,7 +123,7 @@ async def writes(case: Case, mode: str) -> None:
     expect_rows(found, rows, "follow-up jobs")
 
 
-@_prop("spi.settle.fence", cases=EXTREME)
+@_prop("spi.settle.fence", cases=EXTREME, needs="tasks")
 async def fence(case: Case, mode: str) -> None:
     """Nothing is written for a claim that is not live, and the other settlements go through."""
     on = await direct(case, mode)
@@ -153,9 +153,9 @@ async def fence(case: Case, mode: str) -> None:
     await _expect_writes(on.session, live, untouched, "after settle")
 
 
-@_prop("spi.settle.rollback")
+@_prop("spi.settle.rollback", needs="tasks")
 async def rollback(case: Case) -> None:
-    """In a transaction, `settle` and the other writes of contract 0.3 roll back with it."""
+    """In a transaction, `settle` and the other batched writes roll back with it."""
     on = await direct(case)
     auto, name = on.session, on.name
     extended, *jobs = await on.running(1 + len(_ACTIONS))
@@ -183,7 +183,7 @@ async def rollback(case: Case) -> None:
     await _expect_writes(auto, [], jobs, "after the rollback")
 
 
-@_prop("spi.settle.atomic")
+@_prop("spi.settle.atomic", needs="tasks")
 async def atomic(case: Case) -> None:
     """With `settles_atomically`, or in a transaction, no client sees only part of a `settle`."""
     on, observer = await direct(case), (await direct(case)).session
@@ -203,7 +203,7 @@ async def atomic(case: Case) -> None:
     expect(whole, f"of 20 settlements, another client's successive reads saw: {progress}")
 
 
-@_prop("spi.settle.cancelled")
+@_prop("spi.settle.cancelled", needs="tasks")
 async def cancelled(case: Case) -> None:
     """With `settles_atomically`, a cancelled `settle` has its full effect or none."""
     on = await direct(case)
@@ -226,7 +226,7 @@ async def cancelled(case: Case) -> None:
     await _expect_writes(on.session, done, [], "after repeating each cancelled call")
 
 
-@_prop("spi.settle.race")
+@_prop("spi.settle.race", needs="tasks")
 async def race(case: Case) -> None:
     """Of concurrent settlements of one claim, exactly one counts and makes its writes."""
     on, rival = await direct(case), await direct(case)

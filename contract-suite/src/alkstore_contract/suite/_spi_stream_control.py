@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 I64_MAX: Final = 2**63 - 1
 
-_prop = functools.partial(prop, decided=SECTION, since="0.8", cases=EXTREME)
+_prop = functools.partial(prop, decided=SECTION, cases=EXTREME)
 
 
 async def _is_unsupported(call: Awaitable[object]) -> bool:

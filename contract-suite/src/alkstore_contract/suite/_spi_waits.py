@@ -26,7 +26,7 @@ from alkstore_core.spi import FollowUp, NewWait, RecordWrite, Settlement, Topic,
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
 
-_prop = functools.partial(prop, decided="Queues/Job control", since="0.4")
+_prop = functools.partial(prop, decided="Queues/Job control", needs="tasks")
 
 
 @_prop("spi.waits.stored", cases=EXTREME)
@@ -130,7 +130,7 @@ async def end(case: Case, mode: str) -> None:
     expect_equal([job.id for job in claimed], ids[:3], "the next claim")
 
 
-@_prop("spi.waits.resumes", cases=EXTREME, since="0.7")
+@_prop("spi.waits.resumes", cases=EXTREME)
 async def resumes(case: Case, mode: str) -> None:
     """With `resumes_on_ack`, an `ack` ends the wait in `resumes`, unless its claim is lost."""
     on = await direct(case, mode)

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from alkstore_contract.case import Case
     from alkstore_core import Task
 
-_prop = functools.partial(prop, decided="Tasks", since="0.7")
+_prop = functools.partial(prop, decided="Tasks", needs="tasks")
 
 
 @dataclass

@@ -56,7 +56,7 @@ def notify(harness: Harness) -> None:
     run_histories(machine.Wakes, harness, histories=20, steps=STEPS)
 
 
-@prop("histories.records", decided="Records", since="0.2", group="model", seconds=300)
+@prop("histories.records", decided="Records", group="model", seconds=300, needs="tasks")
 def records(harness: Harness) -> None:
     """In random histories of records and rescheduled jobs every result matches the model."""
     run_histories(machine.Records, harness, histories=8, steps=STEPS)

@@ -273,7 +273,7 @@ async def connection(case: Case) -> None:
         expect_equal(len(found), rows, f"the caller's rows, committed: {commits}")
 
 
-@prop("joins.connection_rollback", decided="Transactions/Our own", since="0.2")
+@prop("joins.connection_rollback", decided="Transactions/Our own")
 async def connection_rollback(case: Case) -> None:
     """After a rollback on `tx.connection`, as an ORM session does it, the commit fails."""
     if not await _is_taken(case, "AsyncConnection"):
