@@ -20,12 +20,9 @@ from call_notes import NOTES, describe, note
 from call_shapes import DECORATORS, PAYLOADS, SIGNATURES
 from call_values import VALUES
 
-import alkstore_core
 from alkstore_core import AlkstoreError, CodecError, InvalidArgument, StopToken, open_store
 from alkstore_core.worker import App, Retry, current_job
 
-RELEASE = tuple(map(int, alkstore_core.__version__.split(".")[:2]))
-HAS_FLOWS, HAS_VIEW = RELEASE >= (0, 3), RELEASE >= (0, 5)
 CAUGHT = (TypeError, ValueError, AlkstoreError, CodecError, InvalidArgument)
 
 LATEST_HEADERS = "SELECT headers FROM __alkstore_jobs ORDER BY id DESC LIMIT 1"
@@ -101,12 +98,11 @@ async def add_shape(table, decorator, function):
     for args, kwargs in SIGNATURES[function]:
         with table.row(f"enqueue: {case} {describe(args)} {describe(kwargs)}"):
             await task.enqueue(*args, **kwargs)
-    for payload in PAYLOADS[function] if HAS_FLOWS else ():
+    for payload in PAYLOADS[function]:
         with table.row(f"send: {case} {json.dumps(payload)}"):
             await table.sender.send(task.name, payload)
-        if HAS_VIEW:
-            with table.row(f"sql: {case} {json.dumps(payload)}"):
-                table.insert(task, payload)
+        with table.row(f"sql: {case} {json.dumps(payload)}"):
+            table.insert(task, payload)
 
 
 async def add_value(table, case, annotation, given):
@@ -129,13 +125,11 @@ async def add_value(table, case, annotation, given):
         await table.task(retried, value=annotation).enqueue(value=given)
     giver = table.task(give, **{"return": annotation})
     table.expect_result(f"result: {case}", await giver.enqueue())
-    if HAS_VIEW:
-        with table.row(f"sql: {case}"):
-            table.insert(task, {"value": given})
-    if HAS_FLOWS:
-        with table.row(f"send: {case}"):
-            await table.sender.send(task.name, {"value": given})
-        await add_checkpoints(table, case, annotation, given, giver)
+    with table.row(f"sql: {case}"):
+        table.insert(task, {"value": given})
+    with table.row(f"send: {case}"):
+        await table.sender.send(task.name, {"value": given})
+    await add_checkpoints(table, case, annotation, given, giver)
 
 
 async def add_checkpoints(table, case, annotation, given, giver):
@@ -183,13 +177,10 @@ async def main(path, *decorators):
     async with open_store(f"sqlite:///{path}") as store:
         with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as db:
             table = Table(store, db)
-            # Release 0.2 cannot define some tasks. A later release then fails for missing rows.
             for decorator, function in itertools.product(decorators or DECORATORS, SIGNATURES):
-                with contextlib.suppress(TypeError):
-                    await add_shape(table, decorator, function)
+                await add_shape(table, decorator, function)
             for case, (annotation, given) in VALUES.items():
-                with contextlib.suppress(TypeError):
-                    await add_value(table, case, annotation, given)
+                await add_value(table, case, annotation, given)
             json.dump(await table.run(), sys.stdout)
 
 

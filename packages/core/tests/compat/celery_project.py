@@ -111,7 +111,7 @@ class Project:
         pickling.backend.store_result("pickled result", {1, 2}, "SUCCESS")
 
     def revoke(self):
-        """Send messages and revoke them while no worker runs, which holds from release 0.4."""
+        """Send messages and revoke them while no worker runs."""
         self.sig("revoked").apply_async(eta=SOON)
         self.app.control.revoke("revoked")
         stamped = self.sig("revoked by stamp")

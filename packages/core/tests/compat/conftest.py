@@ -9,8 +9,8 @@ from pathlib import Path
 
 import psycopg
 import pytest
-from peer_processes import Calls
-from releases import LATEST, LATEST_TWO, RELEASES
+from peer_processes import Calls, running_peers
+from releases import RELEASES
 from sample_data import NOW
 
 from alkstore_core import ManualClock, open_store
@@ -24,33 +24,16 @@ pytest.register_assert_rewrite("sample_flows")
 
 
 def pytest_configure(config):
-    """Register this suite's markers."""
-    for line in (
-        "newest_recording: no later release has recorded this case's sample",
-        "every_release: CI runs this test on every release, and not only on the latest two",
-    ):
-        config.addinivalue_line("markers", line)
+    """Register this suite's marker."""
+    config.addinivalue_line("markers", "older: a later release has recorded this case's sample")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Make the cases of older releases `slow`, and those before the latest two a `repeat`."""
+    """Make the cases of all but a sample's newest recording `slow`."""
     for item in items:
-        version = _version_of(item)
-        if version == LATEST or item.get_closest_marker("newest_recording"):
-            continue
-        item.add_marker(pytest.mark.slow)
-        if version not in LATEST_TWO and not item.get_closest_marker("every_release"):
-            item.add_marker(pytest.mark.repeat)
-
-
-def _version_of(item):
-    """Return the release that a case's parameters name, or else the latest one."""
-    params = item.callspec.params if hasattr(item, "callspec") else {}
-    if "peers" in params:
-        _, version = params["peers"].split()
-        return version
-    return params.get("release") or params.get("version") or LATEST
+        if item.get_closest_marker("older"):
+            item.add_marker(pytest.mark.slow)
 
 
 @pytest.fixture(params=RELEASES)
@@ -78,11 +61,10 @@ def restored(release, engine, request, tmp_path):
 
     def restore(name):
         if url is None:
-            release.copy_files(tmp_path)
+            release.copy_sample(name, tmp_path)
             return f"sqlite:///{tmp_path}/{name}.sqlite"
-        script = release.directory / ("postgres.sql" if name == "store" else f"{name}.sql")
         with psycopg.connect(url) as connection:
-            connection.execute(script.read_bytes())
+            connection.execute(release.script(name))
         return url
 
     return restore
@@ -106,6 +88,13 @@ def environment_of(tmp_path_factory):
         return os.environ | {"PYTHONPATH": str(directory), "COMPAT_RELEASE": str(directory)}
 
     return environment
+
+
+@pytest.fixture(scope="module", params=["sqlite", "postgres"])
+def peers(request):
+    """Start the latest release and the current code on one database; return them and a folder."""
+    with running_peers(request, request.param) as started:
+        yield started
 
 
 @pytest.fixture(params=["old first", "current first"])

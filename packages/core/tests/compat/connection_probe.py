@@ -1,4 +1,4 @@
-"""Make a new process's first enqueue, on any release with tasks, and report how it ended.
+"""Make a new process's first enqueue, on either version, and report how it ended.
 
     python connection_probe.py
 

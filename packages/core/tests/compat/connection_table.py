@@ -10,7 +10,6 @@ from typing import NamedTuple
 
 import asyncpg
 import attrs
-from compared_releases import CANDIDATE
 
 NO_TX = ("no_tx-sync", "no_tx-async")
 # `django` joins its atomic block without `tx=`. `app-django` gives its connection to a plain App.
@@ -79,7 +78,6 @@ SERVICE_FILE = {".pg_service.conf": "[shop]\nhost=127.0.0.1\nport={port}\nuser=s
 SCHEMES = ("postgres", "postgis", "pgsql", "psql", "timescale", "timescaledb", "POSTGRESQL+pg8000")
 SUPABASE = "shop.abcdefghijklmnop:secret"
 ONE = {"pool_size": 1, "max_overflow": 0, "pool_timeout": 2}
-UNTIL_0_7 = ("0.2", "0.3", "0.4", "0.5", "0.6", "0.7")
 
 SPELLINGS = {
     "plain": Form(PLAIN, positions=BOTH),
@@ -172,7 +170,6 @@ HOSTING = {
         _at(POOLED, REQUIRE + "&channel_binding=require"),
         _at(POOLED, REQUIRE),
         environment={"SSL_CERT_FILE": "{certificate}"},
-        is_rejected=CANDIDATE in UNTIL_0_7,
     ),
     "Neon with the system's certificates": Form(
         _at(POOLED, "?sslrootcert=system"),

@@ -1,4 +1,4 @@
-"""A Django project that uses every setting of its release, and prints their effects as JSON.
+"""A Django project that uses every setting of the latest release, and prints their effects as JSON.
 
     python django_settings_project.py DIRECTORY
 
@@ -22,13 +22,11 @@ from django.db import connection
 from django.test import Client, override_settings
 from django.urls import include, path, reverse
 
-from alkstore_core import __version__
-
 DIRECTORY = Path(sys.argv[1])
 ALKSTORE = {
     "DATABASE": "jobs",
     "SHARDS": ["eu"],
-    "OPTIONS": {"timeout": 40},
+    "OPTIONS": {"timeout": 40, "pool_size": 4},
     "IMPORTS": ["shop_tasks"],
     "CONCURRENCY": 3,
     "QUEUES": {"mail": 2},
@@ -40,14 +38,12 @@ ALKSTORE = {
     "AROUND": ["__main__.around"],
     "ON_ENQUEUE": ["__main__.on_enqueue"],
     "ON_DEAD": "__main__.alert",
+    "PREFETCH": False,
+    "KEEP_FINISHED": "7d",
+    "EAGER": False,
+    "TENANT_ATTRIBUTES": ["organization"],
+    "KEEP_LOGS": True,
 }
-if not __version__.startswith("0.3."):
-    ALKSTORE |= {"PREFETCH": False, "KEEP_FINISHED": "7d", "EAGER": False}
-    ALKSTORE["OPTIONS"]["pool_size"] = 4
-if not __version__.startswith(("0.3.", "0.4.", "0.5.")):
-    ALKSTORE["TENANT_ATTRIBUTES"] = ["organization"]
-if not __version__.startswith(("0.3.", "0.4.", "0.5.", "0.6.", "0.7.")):
-    ALKSTORE["KEEP_LOGS"] = True
 TASK_OPTIONS = {
     "max_attempts": 2,
     "at_most_once": False,
@@ -158,24 +154,21 @@ def effects():
     ref = decline.using(queue="mail", shard="eu").enqueue_sync()
     call_command("alkstore", "--shard", "eu", "status", "--json", stdout=(out := io.StringIO()))
     seen.update(f"status lists {q['name']}" for q in json.loads(out.getvalue())["named_queues"])
-    if "TENANT_ATTRIBUTES" in ALKSTORE:
-        steps.enqueue_sync()
+    steps.enqueue_sync()
     call_command("alkstore", "worker", "--burst")
-    if "KEEP_LOGS" in ALKSTORE:
-        call_command("alkstore", "--shard", "eu", "logs", ref.id, stdout=(out := io.StringIO()))
-        seen.add(f"logged {'declining' in out.getvalue()}")
+    call_command("alkstore", "--shard", "eu", "logs", ref.id, stdout=(out := io.StringIO()))
+    seen.add(f"logged {'declining' in out.getvalue()}")
     seen.add(f"imported {'shop_tasks' in sys.modules}")
     decline.bind().schedule_sync("nightly", cron="0 3 * * *")
     seen.update(f"cron in {each.timezone}" for each in app.schedules_sync())
     decline.enqueue_sync()
     with SyncStore(open_store(f"sqlite:///{DIRECTORY}/jobs.db")) as store:
         seen.add(f"{len(store.queue('decline').jobs())} job in the alias")
-    if "EAGER" in ALKSTORE:
-        search = ["search", "--state=succeeded", "--task=alert", "--count"]
-        call_command("alkstore", "--shard", "eu", *search, stdout=(out := io.StringIO()))
-        seen.add(f"kept {out.getvalue().strip()}")
-        with override_settings(ALKSTORE=ALKSTORE | {"EAGER": True}), contextlib.suppress(Fail):
-            decline.using(queue="mail").enqueue_sync()
+    search = ["search", "--state=succeeded", "--task=alert", "--count"]
+    call_command("alkstore", "--shard", "eu", *search, stdout=(out := io.StringIO()))
+    seen.add(f"kept {out.getvalue().strip()}")
+    with override_settings(ALKSTORE=ALKSTORE | {"EAGER": True}), contextlib.suppress(Fail):
+        decline.using(queue="mail").enqueue_sync()
     if HAS_TASKS:
         backend = pkgutil.resolve_name("alkstore_core.django:AlkstoreBackend")
         assert not list(backend("default", settings.TASKS["default"]).check())

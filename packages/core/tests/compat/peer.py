@@ -1,4 +1,4 @@
-"""A worker and producer process that runs on any release with tasks.
+"""A worker and producer process that runs on the latest release or on the current code.
 
     python peer.py URL DIRECTORY
 
@@ -27,6 +27,7 @@ OPTIONS = {
     "mail": {"queue": "mail"},
     "capped": {"global_concurrency": 1},
     "metered": {"rate_limit": "2/h"},
+    "payment": {"at_most_once": True},
     "periodic": {"every": 1, "catch_up": 100},
 }
 
@@ -124,12 +125,12 @@ class Peer:
         return VERSION
 
     async def deploy(self, code, name):
-        """Serve the `good` or the `bad` code of a workflow. Releases before 0.6 cannot."""
+        """Serve the `good` or the `bad` code of a workflow."""
         self._changing = getattr(self, f"_{code}")
         await self.serve(name)
 
     async def held(self, name):
-        """Return the last errors of a workflow's held jobs by ref. Releases before 0.6 cannot."""
+        """Return the last errors of a workflow's held jobs by ref."""
         jobs = await Fleet(self._store).search(task=name, state="held")
         return {job.ref: job.error for job in jobs}
 
@@ -138,7 +139,7 @@ class Peer:
         if self._worker is not None:
             self._stop.stop()
             await self._worker
-        # One job at a time shows the order of a named queue. Release 0.2 has none.
+        # One job at a time shows the order of a named queue.
         queues = {"queues": {"mail": 1}} if any(n.startswith("mail ") for n in names) else {}
         app, self._stop, self._worker = App(self._store, grace=0, **queues), StopToken(), None
         for name in names:
@@ -152,33 +153,33 @@ class Peer:
         return ref.id, ref.duplicate
 
     async def send(self, name, label):
-        """Enqueue a job by name, and return its ref. Release 0.2 cannot."""
+        """Enqueue a job by name, and return its ref."""
         return (await App(self._store).send(name, {"label": label})).id
 
     async def find(self, name, key):
-        """Return the ref of the job with a unique key. Releases before 0.7 cannot."""
+        """Return the ref of the job with a unique key."""
         return (await self._task(name).find(key)).id
 
     async def message(self, name, ref, word):
-        """Send a workflow a message. Releases before 0.7 cannot."""
+        """Send a workflow a message."""
         return await self._task(name).ref(ref).send("words", word)
 
     async def ask(self, name, amount, key):
-        """Add to a counter, and return its total. Releases before 0.8 cannot."""
+        """Add to a counter, and return its total."""
         call = self._task(name).using(unique_key="k", idempotency_key=key).bind(name, 0)
         return await call.ask("add", amount, int, timeout=30)
 
     async def use_expired_key(self, name):
-        """Use an idempotency key in 2001, and return if it was free. Releases before 0.8 cannot."""
+        """Use an idempotency key in 2001, and return if it was free."""
         async with open_store(sys.argv[1], clock=ManualClock(10**9)) as store:
             return not (await App(store).send(name, idempotency_key="k")).duplicate
 
     async def published(self, name, ref, value_name):
-        """Wait for a published value. Releases before 0.7 cannot."""
+        """Wait for a published value."""
         return await self._task(name).ref(ref).get(value_name, str, timeout=30)
 
     async def schedule(self, name, label):
-        """Save a schedule for every second, or delete it without a label. Release 0.2 cannot."""
+        """Save a schedule for every second, or delete it without a label."""
         if label is None:
             return await App(self._store).unschedule(name)
         return bool(await self._task(name).bind(label).schedule(name, every=1))
@@ -196,7 +197,7 @@ class Peer:
         return status.state, status.attempts, status.message, [e.error for e in status.errors]
 
     async def waiting_for(self, ref):
-        """Return the checkpoints at which a workflow waits. Release 0.2 cannot."""
+        """Return the checkpoints at which a workflow waits."""
         details = await Fleet(self._store).workflow(ref)
         return details and [step.name for step in details.waiting_for]
 
@@ -208,6 +209,10 @@ class Peer:
         """Make a delayed job ready."""
         fleet = Fleet(self._store)
         return await fleet.run_now(name, (await fleet.task_job(ref)).job.id)
+
+    async def redrive(self, name, ref):
+        """Return a dead job to its queue."""
+        await self._store.queue(name).redrive((await Fleet(self._store).task_job(ref)).job.id)
 
     async def fleet(self, method, *arguments):
         """Call a method of `Fleet`."""

@@ -1,4 +1,4 @@
-"""Start `peer.py` on an earlier release and on the current code, and talk to both processes."""
+"""Start `peer.py` on the latest release and on the current code, and talk to both processes."""
 
 import contextlib
 import json
@@ -6,6 +6,8 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+
+from releases import LATEST
 
 QUIET_S = 0.7
 """How long a job that must not start is watched. A worker rechecks a limit every 0.5 s."""
@@ -72,7 +74,7 @@ def until(condition):
 
 
 @contextlib.contextmanager
-def running_peers(request, release, engine):
+def running_peers(request, engine):
     """Start both processes on one database, and return them with their directory."""
     folders, old = (request.getfixturevalue(n) for n in ("tmp_path_factory", "environment_of"))
     directory = folders.mktemp("calls")
@@ -83,7 +85,7 @@ def running_peers(request, release, engine):
         command = [sys.executable, Path(__file__).with_name("peer.py"), url, directory]
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
         started = []
-        for env, version in ((old(release), f"{release.version}.0"), (None, "current")):
+        for env, version in ((old(LATEST), f"{LATEST.version}.0"), (None, "current")):
             process = stack.enter_context(subprocess.Popen(command, env=env, **pipes))
             stack.callback(process.kill)
             started.append(Peer(process))

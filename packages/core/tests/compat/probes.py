@@ -14,6 +14,7 @@ from importlib.metadata import entry_points
 from unittest import mock
 
 import httpx
+from releases import copy_newest_samples, newest_refs
 
 from alkstore_core.web import status_app
 from alkstore_localstores.owner.owner import QueueOwner
@@ -30,8 +31,6 @@ PAGES = (
     "/stream?stream=orders",
     "/event?stream=orders&offset=2",
     "/event-payload?stream=orders&offset=2",
-)
-TASK_PAGES = (
     "/?period=day",
     "/workers",
     "/retries?queue=plain",
@@ -76,14 +75,14 @@ def execute(line, postgres_url="", **variables):
     return code or 0, out.getvalue(), err.getvalue()
 
 
-def command(release, line, postgres_url=""):
+def command(line, postgres_url=""):
     """Run commands separated by `;` on fresh data, and return the facts about the last one."""
     if "{ref}" in line.lower():
-        ref = release.recorded("sqlite_branches")["refs"]["succeeded"]
+        ref = newest_refs("branches")["succeeded"]
         line = line.replace("{ref}", ref).replace("{REF}", ref.upper())
     with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
         if "--help" not in line:
-            release.copy_files(directory)
+            copy_newest_samples(directory)
         for part in line.split(";"):
             code, out, err = execute(part, postgres_url)
     facts = {f"exit {code}"}
@@ -107,9 +106,9 @@ def response_facts(response):
     return sorted({f"status {response.status_code}", kind, *keys})
 
 
-async def status_page(release, directory):
+async def status_page(directory):
     """Return the status page's routes, and the facts about a request for each page."""
-    release.copy_files(directory)
+    copy_newest_samples(directory)
     async with SqliteStore(directory / "store.sqlite") as store:
         app = status_app(store, token=TOKEN, actions=True)
         found = {"routes": sorted(f"{m} {r.path}" for r in app.routes for m in r.methods)}
@@ -117,12 +116,12 @@ async def status_page(release, directory):
         async with httpx.AsyncClient(transport=transport, base_url="http://localhost") as client:
             found["/ without a token"] = response_facts(await client.get("/"))
             client.headers["Authorization"] = f"Bearer {TOKEN}"
-            for path in PAGES + (TASK_PAGES if release.has_tasks else ()):
+            for path in PAGES:
                 found[path] = response_facts(await client.get(path))
     return found
 
 
-async def queue_owner(_release, directory):
+async def queue_owner(directory):
     """Return the facts about each operation of the local queue's HTTP protocol."""
     found = {}
     async with (

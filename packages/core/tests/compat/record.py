@@ -2,13 +2,10 @@
 
     CHECKOUT/.venv/bin/python packages/core/tests/compat/record.py CHECKOUT
 
-CHECKOUT is a checkout of a commit listed in `releases.py`, in which `make dev` has been run.
+CHECKOUT is a checkout of the last commit in `releases.py`, in which `make dev` has been run.
+`README.md` in this folder has the other steps.
 
-Record only the samples whose format or behaviour is new in the release, because all of them take
-10 MB. List those in `ADDED` or `CHANGED` in `releases.py`. The API, commands, routes, settings and
-code are always recorded.
-
-For a new release, first copy `commands.json` from the previous one and add command lines to it.
+The command lines to run are the keys of `commands.json`.
 In a line, `{ref}` stands for the id of a finished job in `branches.sqlite`, and `{REF}` for
 the same in capitals.
 Job ids can differ between recordings, so check the exit codes of the lines that name one.
@@ -41,7 +38,8 @@ import attrs
 import probes
 import sample_data
 from api_snapshot import describe, members, signature
-from releases import RELEASES
+from releases import LATEST
+from route_probes import PROBES
 from sample_data import START
 
 import alkstore_core
@@ -49,32 +47,32 @@ from alkstore_localstores import LocalKv, LocalQueue
 from alkstore_postgres import PostgresStore
 from alkstore_sqlite import SqliteStore
 
-RELEASE = RELEASES[alkstore_core.__version__.rpartition(".")[0]]
 MODULES = {
-    "alkstore_core": "cli copying datadog errors otel overview prometheus spi sql sync web worker",
+    "alkstore_core": (
+        "cli copying datadog errors extensions fleet otel overview prometheus spi sql sync "
+        "web worker"
+    ),
+    "alkstore_celery": "",
     "alkstore_contract": "harness",
     "alkstore_localstores": "",
     "alkstore_mem": "contract pytest_plugin testing",
     "alkstore_postgres": "contract",
     "alkstore_sqlite": "contract",
 }
-if RELEASE.has_tasks:
-    MODULES["alkstore_core"] += " fleet"
-if RELEASE.has_flows:
-    MODULES["alkstore_core"] += " extensions"
-    MODULES["alkstore_celery"] = ""
 # These need a project's settings or Django 6, so `test_compat_django.py` checks them.
 CONFIGURED = {"alkstore_core.django:app", "alkstore_core.django:AlkstoreBackend"}
 # The reference hides these constructors, but engines and tests call them.
 CONSTRUCTED = {"Hub", "MemDatabase", "SqlStore", "Store", "StopToken", "SyncStore", "SystemClock"}
 IMPORT = re.compile(r"from (alkstore[\w.]*) import (\([^)]*\)|[\w, *]+)")
 AUTODOC = re.compile(r"^\.\. auto(?!module)\w+:: ([\w.]+)\.(\w+).*((?:\n   :.*)*)", re.MULTILINE)
+UNPACKED = LATEST.directory / "samples"
+"""Where the samples are until they are archived."""
 
 
-def save(name, values):
+def save(name, values, directory=LATEST.directory):
     """Write a JSON object with one entry per line."""
     lines = (f"{json.dumps(key)}: {json.dumps(value)}" for key, value in values.items())
-    (RELEASE.directory / f"{name}.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
+    (directory / f"{name}.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
 
 
 def anonymize():
@@ -87,15 +85,13 @@ def anonymize():
     mock.patch.object(StackSummary, "format_frame_summary", without_directories).start()
     for name in ("platform.node", "socket.gethostname"):
         mock.patch(name, return_value="host").start()
-    if RELEASE.has_holds:
-        # The reason for a hold names lines of the samples.
-        name = "alkstore_core.worker._tasks.workflows.engine.run_state.storable_error"
-        storable, folder = pkgutil.resolve_name(name), f"{Path(__file__).parent}/"
-        mock.patch(name, lambda error: storable(error).replace(folder, "")).start()
-    if RELEASE.has_chains:
-        # Logs and workers' reports have stacks.
-        name = "alkstore_core._attempts.stacks.storable_error"
-        mock.patch(name, lambda file: Path(storable(file)).name).start()
+    # The reason for a hold names lines of the samples.
+    name = "alkstore_core.worker._tasks.workflows.engine.run_state.storable_error"
+    storable, folder = pkgutil.resolve_name(name), f"{Path(__file__).parent}/"
+    mock.patch(name, lambda error: storable(error).replace(folder, "")).start()
+    # Logs and workers' reports have stacks.
+    name = "alkstore_core._attempts.stacks.storable_error"
+    mock.patch(name, lambda file: Path(storable(file)).name).start()
 
 
 def public_names(checkout):
@@ -146,32 +142,17 @@ async def record_store(name, make, keep):
     """Fill a store, call `keep` to copy it, and record what this release reads from it."""
     clock = alkstore_core.ManualClock(START)
     async with make(clock=clock) as store, contextlib.AsyncExitStack() as stack:
-        if RELEASE.has_tasks:
-            save(f"{name}_tasks", await write_tasks(store, clock, stack))
-        else:
-            await sample_data.write_store(store, clock)
+        save(f"{name}_tasks", await write_tasks(store, clock, stack), UNPACKED)
         # The worker is still running, so the copy is what killing it would leave.
         keep()
         rows = await sample_data.read_store(store)
-        save(name, rows | {"next": await sample_data.next_numbers(store)})
+        save(name, rows | {"next": await sample_data.next_numbers(store)}, UNPACKED)
 
 
 async def write_tasks(store, clock, stack):
     """Fill a store while a worker runs, and return what this release reads of its tasks."""
     tasks = importlib.import_module("sample_tasks")
     sample = tasks.Sample(store, recording=True)
-    # From 0.3, a result commits with the acknowledgement, so a worker cannot stop between them.
-    target = "alkstore_core.worker._tasks.executor.Executor.flush"
-    flush = pkgutil.resolve_name(target) if RELEASE.version == "0.2" else None
-
-    async def stop_before_the_acknowledgement(self):
-        stops = self._task.name == "unacknowledged" and self.has_records
-        await flush(self)
-        if stops:
-            await sample.crashed.wait()
-
-    if flush:
-        stack.enter_context(mock.patch(target, stop_before_the_acknowledgement))
     await stack.enter_async_context(sample.working())
     await asyncio.sleep(3)
     await sample_data.write_store(store, clock)
@@ -188,8 +169,8 @@ def archive_code(checkout):
         entry.mtime, entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, 0, "", ""
         return None if "__pycache__" in entry.name else entry
 
-    with tarfile.open(RELEASE.directory / "code.tar.xz", "w:xz") as archive:
-        for part in ("core", "postgres", "sqlite", *(["celery"] if RELEASE.has_flows else [])):
+    with tarfile.open(LATEST.directory / "code.tar.xz", "w:xz") as archive:
+        for part in ("core", "postgres", "sqlite", "celery"):
             name = f"alkstore_{part}"
             archive.add(checkout / f"packages/{part}/src/{name}", name, filter=portable)
             for file in distribution(name).files:
@@ -202,14 +183,14 @@ def dump(pg_dump, url, name):
     text = subprocess.check_output([pg_dump, "--inserts", "--no-owner", url], text=True)
     # Drop psql commands, and settings that older servers do not have.
     text = re.sub(r"^(--.*|\\.*|SET \w+_timeout .*|)\n", "", text, flags=re.MULTILINE)
-    (RELEASE.directory / f"{name}.sql").write_text(text)
+    (UNPACKED / f"{name}.sql").write_text(text)
 
 
 def back_up(path):
     """Save a SQLite database."""
     with (
         contextlib.closing(sqlite3.connect(path)) as source,
-        contextlib.closing(sqlite3.connect(RELEASE.directory / "files" / path.name)) as target,
+        contextlib.closing(sqlite3.connect(UNPACKED / "files" / path.name)) as target,
     ):
         source.backup(target)
 
@@ -229,8 +210,7 @@ def run_flows(kind, name, url):
     sample, writing = map(importlib.import_module, (f"sample_{kind}", f"write_{kind}"))
 
     def stall():
-        package = "_tasks.workflows" if RELEASE.has_branches else "_flows"
-        handle = f"alkstore_core.worker.{package}.watcher.Watcher._handle"
+        handle = "alkstore_core.worker._tasks.workflows.watcher.Watcher._handle"
         mock.patch(handle, side_effect=asyncio.Event().wait).start()
 
     async def work():
@@ -240,7 +220,7 @@ def run_flows(kind, name, url):
             other = getattr(writing, "other_worker", lambda *_: contextlib.nullcontext())
             async with flows.working(), other(url, clock):
                 try:
-                    save(name, await writing.before_the_kill(flows, clock, stall))
+                    save(name, await writing.before_the_kill(flows, clock, stall), UNPACKED)
                 except Exception:  # noqa: BLE001 - the worker would wait for its jobs forever.
                     print_exc()
                     os._exit(1)
@@ -253,11 +233,12 @@ async def record_flows(kind, name, url):
     """Fill a store with workflows, and record what this release reads of them."""
     sample, writing = map(importlib.import_module, (f"sample_{kind}", f"write_{kind}"))
     in_process(run_flows, kind, name, url)
-    refs, clock = RELEASE.recorded(name), alkstore_core.ManualClock(writing.MIDNIGHT)
+    refs = json.loads((UNPACKED / f"{name}.json").read_bytes())
+    clock = alkstore_core.ManualClock(writing.MIDNIGHT)
     async with alkstore_core.open_store(url, clock=clock) as store:
         flows = getattr(sample, kind.title())(store, recording=True)
         await writing.after_the_kill(flows, clock, refs)
-        save(name, {"refs": refs} | await writing.read(flows, refs))
+        save(name, {"refs": refs} | await writing.read(flows, refs), UNPACKED)
 
 
 def backdate_celery():
@@ -275,9 +256,8 @@ def run_celery(url, with_worker):
     if with_worker:
         project.beside_a_worker(project.start)
     project.send()
-    if RELEASE.has_branches:
-        mock.patch("alkstore_celery._revokes.time", mock.Mock(time=lambda: START)).start()
-        project.revoke()
+    mock.patch("alkstore_celery._revokes.time", mock.Mock(time=lambda: START)).start()
+    project.revoke()
 
 
 def run_kept(url):
@@ -293,18 +273,24 @@ async def record_kept(name, url):
     in_process(run_kept, url)
     async with alkstore_core.open_store(url, clock=alkstore_core.ManualClock(START)) as store:
         await project.after_the_kill(store)
-        save(name, await project.read(store))
+        save(name, await project.read(store), UNPACKED)
 
 
 async def record_probe(probe, scratch):
     """Record the facts about some HTTP routes."""
     (directory := scratch / probe.__name__).mkdir()
-    save(probe.__name__, await probe(RELEASE, directory))
+    save(probe.__name__, await probe(directory))
 
 
-async def record_later_features(scratch, databases, pg_dump):
-    """Write the databases with workflows and with Celery's data, and record their routes."""
-    for name in (each for each in RELEASE.samples if each != "store"):
+async def record_samples(scratch, databases, pg_dump):
+    """Write the release's samples on both engines, and archive them."""
+    shutil.rmtree(UNPACKED, ignore_errors=True)
+    (UNPACKED / "files").mkdir(parents=True)
+    for name in LATEST.samples:
+        if name == "store":
+            with databases.empty() as postgres:
+                await record_data(scratch, postgres, pg_dump)
+            continue
         path = scratch / f"{name}.sqlite"
         with databases.empty() as postgres:
             for engine, url in (("sqlite", f"sqlite:///{path}"), ("postgres", postgres)):
@@ -317,9 +303,8 @@ async def record_later_features(scratch, databases, pg_dump):
                     await record_flows(name, f"{engine}_{name}", url)
             back_up(path)
             dump(pg_dump, postgres, name)
-    for probe, first in importlib.import_module("route_probes").PROBES.items():
-        if RELEASES[first] in RELEASE.lineage:
-            await record_probe(probe, scratch)
+    LATEST.pack(UNPACKED)
+    shutil.rmtree(UNPACKED)
 
 
 def record_names(checkout, scratch):
@@ -378,9 +363,9 @@ def flags():
 
 def record_commands(url):
     """Run the keys of `commands.json` and the help of every command. Fail if a flag is missed."""
-    expected = flags() if RELEASE.has_flows else {}
-    lines = expected | RELEASE.recorded("commands")
-    facts = {line: probes.command(RELEASE, line, url) for line in lines}
+    expected = flags()
+    lines = expected | LATEST.interface("commands")
+    facts = {line: probes.command(line, url) for line in lines}
     save("commands", facts)
     if missed := [(line, f) for line, own in expected.items() for f in own if f not in facts[line]]:
         sys.exit(f"the help does not show these flags: {missed}")
@@ -388,7 +373,7 @@ def record_commands(url):
 
 async def record_data(scratch, url, pg_dump):
     """Write the sample `store`, and the files of the local stores."""
-    files, path = RELEASE.directory / "files", scratch / "store.sqlite"
+    files, path = UNPACKED / "files", scratch / "store.sqlite"
     await record_store("sqlite", partial(SqliteStore, path), partial(back_up, path))
     await record_store(
         "postgres", partial(PostgresStore, url), partial(dump, pg_dump, url, "postgres")
@@ -397,7 +382,7 @@ async def record_data(scratch, url, pg_dump):
         LocalKv(scratch, clock=lambda: START * 1000) as kv,
         LocalQueue(scratch, clock=lambda: START * 1000) as queue,
     ):
-        save("local", await sample_data.write_local(kv, queue))
+        save("local", await sample_data.write_local(kv, queue), UNPACKED)
     for local in scratch.glob("local*.sqlite"):
         shutil.copy(local, files)
 
@@ -407,12 +392,13 @@ def main():
     checkout = Path(sys.argv[1]).resolve()
     if not Path(alkstore_core.__file__).is_relative_to(checkout):
         sys.exit(f"run this with the Python environment of {checkout}")
+    if not alkstore_core.__version__.startswith(f"{LATEST.version}."):
+        sys.exit(f"add release {alkstore_core.__version__} to the end of COMMITS in releases.py")
     anonymize()
     sys.path.append(str(checkout / "packages/postgres/tests"))
     servers = importlib.import_module("server")
     save("api", api(checkout))
-    if RELEASE.has_tasks:
-        archive_code(checkout)
+    archive_code(checkout)
     points = {p: [f"{e.group} {e.name}" for e in distribution(p).entry_points] for p in MODULES}
     save("entry_points", points)
     with contextlib.ExitStack() as stack:
@@ -420,15 +406,10 @@ def main():
         server = cluster.server()
         stack.callback(server.stop)
         scratch = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        shutil.rmtree(RELEASE.directory / "files", ignore_errors=True)
-        (RELEASE.directory / "files").mkdir()
-        if "store" in RELEASE.samples:
-            asyncio.run(record_data(scratch, server.url, cluster.bin / "pg_dump"))
-        if RELEASE.has_flows:
-            databases = stack.enter_context(contextlib.closing(servers.Databases(server.url)))
-            asyncio.run(record_later_features(scratch, databases, cluster.bin / "pg_dump"))
-            record_names(checkout, scratch)
-        for probe in (probes.status_page, probes.queue_owner):
+        databases = stack.enter_context(contextlib.closing(servers.Databases(server.url)))
+        asyncio.run(record_samples(scratch, databases, cluster.bin / "pg_dump"))
+        record_names(checkout, scratch)
+        for probe in PROBES:
             asyncio.run(record_probe(probe, scratch))
         record_commands(server.url)
 

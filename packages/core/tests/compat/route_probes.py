@@ -1,10 +1,11 @@
-"""Observe the HTTP routes since release 0.3 on the recorded workflows, as `probes.py` does."""
+"""Observe the HTTP routes on the recorded workflows, as `probes.py` does."""
 
 import html
 import re
 
 import httpx
-from probes import PAGES, TASK_PAGES, TOKEN, response_facts
+from probes import PAGES, TOKEN, queue_owner, response_facts, status_page
+from releases import copy_newest_samples, newest_refs
 from sample_flows import MIDNIGHT
 
 from alkstore_core import ManualClock
@@ -126,16 +127,16 @@ async def _shown(client, pages, ref):
     return found
 
 
-async def sharded_page(release, directory):
+async def sharded_page(directory):
     """Return the facts about each page and action of an App with a shard."""
-    release.copy_files(directory)
-    ref, found = release.recorded("sqlite_flows")["refs"]["at a gather"], {}
+    copy_newest_samples(directory)
+    ref, found = newest_refs("flows")["at a gather"], {}
     async with (
         SqliteStore(directory / "store.sqlite") as main,
         SqliteStore(directory / "flows.sqlite") as shard,
         _client(status_app(App(main, shards={"eu": shard}), token=TOKEN, actions=True)) as client,
     ):
-        paths = [*PAGES, *TASK_PAGES, *ASSETS, "/shards/eu", "/shards/missing/"]
+        paths = [*PAGES, *ASSETS, "/shards/eu", "/shards/missing/"]
         paths += [f"/shards/eu{page}" for page in ("/", "/workers", *ASSETS, *FLOW_PAGES)]
         for path in (*paths, "/search?q=eu-{ref}"):
             response = await client.get(path.format(ref=ref))
@@ -157,10 +158,10 @@ async def sharded_page(release, directory):
     return found
 
 
-async def search_page(release, directory):
-    """Return the facts about the searches, actions and metrics that release 0.4 added."""
-    release.copy_files(directory)
-    refs, found = release.recorded("sqlite_branches")["refs"], {}
+async def search_page(directory):
+    """Return the facts about searches, bulk actions and their metrics."""
+    copy_newest_samples(directory)
+    refs, found = newest_refs("branches"), {}
     async with (
         SqliteStore(directory / "branches.sqlite") as main,
         SqliteStore(directory / "flows.sqlite", clock=ManualClock(MIDNIGHT + 60)) as shard,
@@ -177,10 +178,10 @@ async def search_page(release, directory):
     return found
 
 
-async def fork_page(release, directory):
-    """Return the facts about the pages and actions that release 0.5 added."""
-    release.copy_files(directory)
-    ref = release.recorded("sqlite_forks")["refs"]["map at signal"]
+async def fork_page(directory):
+    """Return the facts about the pages and actions for branches, signals and Celery tasks."""
+    copy_newest_samples(directory)
+    ref = newest_refs("forks")["map at signal"]
     clock = ManualClock(MIDNIGHT)
     async with (
         SqliteStore(directory / "forks.sqlite", clock=clock) as main,
@@ -195,10 +196,10 @@ async def fork_page(release, directory):
     return found
 
 
-async def hold_page(release, directory):
-    """Return the facts about the pages, actions and metrics that release 0.6 added."""
-    release.copy_files(directory)
-    ref = release.recorded("sqlite_holds")["refs"]["awaits"]
+async def hold_page(directory):
+    """Return the facts about the pages, actions and metrics for held jobs."""
+    copy_newest_samples(directory)
+    ref = newest_refs("holds")["awaits"]
     async with (
         SqliteStore(directory / "holds.sqlite", clock=ManualClock(MIDNIGHT)) as store,
         _client(status_app(store, token=TOKEN, actions=True)) as client,
@@ -210,10 +211,10 @@ async def hold_page(release, directory):
     return found
 
 
-async def conversation_page(release, directory):
-    """Return the facts about the pages and actions that release 0.7 added."""
-    release.copy_files(directory)
-    ref = release.recorded("sqlite_conversations")["refs"]["wrong type"]
+async def conversation_page(directory):
+    """Return the facts about the pages and actions for messages and for deleting dead jobs."""
+    copy_newest_samples(directory)
+    ref = newest_refs("conversations")["wrong type"]
     clock = ManualClock(MIDNIGHT)
     async with (
         SqliteStore(directory / "conversations.sqlite", clock=clock) as main,
@@ -246,10 +247,10 @@ async def conversation_page(release, directory):
     return found
 
 
-async def incident_page(release, directory):
-    """Return the facts about the pages, actions and metrics that release 0.8 added."""
-    release.copy_files(directory)
-    ref = release.recorded("sqlite_chains")["refs"]["in a step"]
+async def incident_page(directory):
+    """Return the facts about the pages, actions and metrics for consumers and job logs."""
+    copy_newest_samples(directory)
+    ref = newest_refs("chains")["in a step"]
     clock = ManualClock(MIDNIGHT + 600)
     async with (
         SqliteStore(directory / "incidents.sqlite", clock=clock) as main,
@@ -265,10 +266,10 @@ async def incident_page(release, directory):
     return found
 
 
-async def death_page(release, directory):
-    """Return the facts about the pages and metrics that release 0.9 added to."""
-    release.copy_files(directory)
-    ref = release.recorded("sqlite_leftovers")["refs"]["dropped"]
+async def death_page(directory):
+    """Return the facts about the pages and metrics for failing schedules and workers."""
+    copy_newest_samples(directory)
+    ref = newest_refs("leftovers")["dropped"]
     async with (
         SqliteStore(directory / "deaths.sqlite", clock=ManualClock(MIDNIGHT)) as main,
         SqliteStore(directory / "leftovers.sqlite", clock=ManualClock(MIDNIGHT)) as shard,
@@ -279,9 +280,9 @@ async def death_page(release, directory):
     return found
 
 
-async def metrics(release, directory):
+async def metrics(directory):
     """Return the facts about a scrape, including the name and labels of each metric."""
-    release.copy_files(directory)
+    copy_newest_samples(directory)
     async with (
         SqliteStore(directory / "store.sqlite") as store,
         _client(metrics_app(store, registry=None, shard="eu")) as client,
@@ -296,14 +297,15 @@ def _labels(response):
     return sorted(labels)
 
 
-PROBES = {
-    sharded_page: "0.3",
-    metrics: "0.3",
-    search_page: "0.4",
-    fork_page: "0.5",
-    hold_page: "0.6",
-    conversation_page: "0.7",
-    incident_page: "0.8",
-    death_page: "0.9",
-}
-"""Each probe, and the first release on which it can run."""
+PROBES = (
+    status_page,
+    queue_owner,
+    sharded_page,
+    metrics,
+    search_page,
+    fork_page,
+    hold_page,
+    conversation_page,
+    incident_page,
+    death_page,
+)

@@ -11,7 +11,6 @@ pytestmark = each_recording("store")
 each_driver = pytest.mark.parametrize("driver", ["sqlite3", "turso"])
 
 
-@pytest.mark.every_release
 async def test_an_old_database_reads_the_same_and_reuses_no_ids(release, engine, store):
     """An earlier release wrote a database, and recorded what it read back. The current code reads
     the same data from that database. The job ids, stream offsets and lock fencing tokens that it
@@ -51,7 +50,7 @@ async def test_an_old_local_kv_file_is_still_usable(release, driver, tmp_path):
     reads the stored values. A write with `if_version` succeeds when given the key's version as that
     release reported it.
     """
-    release.copy_files(tmp_path)
+    release.copy_sample("store", tmp_path)
     async with LocalKv(tmp_path, driver=driver, clock=lambda: NOW * 1000) as kv:
         found = {key: (await kv.get(key)).value for key in await kv.keys()}
         assert {"empty": b"", "expiring": b"later", "permanent": bytes(range(256))} == found
@@ -64,7 +63,7 @@ async def test_an_old_local_queue_file_is_still_usable(release, driver, tmp_path
     receives the stored messages with their attempt counts. One message had been received by the
     earlier release. Passing its old receipt to `nack` returns that message to the queue.
     """
-    release.copy_files(tmp_path)
+    release.copy_sample("store", tmp_path)
     async with LocalQueue(tmp_path, driver=driver, clock=lambda: NOW * 1000) as queue:
         found = [(message.payload, message.attempt) for message in await queue.receive(10)]
         expected = [("returned", 2), (PAYLOAD, 1), ("plain ☃", 1), ("lease expired", 2)]

@@ -1,4 +1,4 @@
-"""Releases 0.4 and 0.5 work on the schema with the newest enqueue view, and run its jobs."""
+"""The latest release works on the current schema, and runs the jobs of its enqueue view."""
 
 import contextlib
 import sqlite3
@@ -9,22 +9,19 @@ from pathlib import Path
 import psycopg
 import pytest
 from peer_processes import Calls, Peer, until
-from releases import RELEASES
+from releases import LATEST
 
 from alkstore_core import open_store
 from alkstore_core.sync import SyncStore
 
-# On SQLite, only revision 5 reads this time, so an older release must leave its trigger in place.
 INSERT = """INSERT INTO __alkstore_enqueue (task, arguments, run_at)
     VALUES ('t', '{"label": "sql"}', '2020/1/1 9:00+01')"""
 
 
-@pytest.mark.parametrize("version", ["0.4", "0.5"])
-def test_an_old_worker_runs_jobs_enqueued_from_sql(
-    engine, version, environment_of, request, tmp_path
-):
+@pytest.mark.slow
+def test_an_old_worker_runs_jobs_enqueued_from_sql(engine, environment_of, request, tmp_path):
     """The current code upgrades a database's schema, and a SQL client enqueues a job by inserting a
-    row into the view `__alkstore_enqueue`. A worker of release 0.4 or 0.5 runs the job, whether
+    row into the view `__alkstore_enqueue`. A worker of the latest release runs the job, whether
     that worker started before or after the upgrade.
     """
     (directory := tmp_path / "calls").mkdir()
@@ -38,12 +35,10 @@ def test_an_old_worker_runs_jobs_enqueued_from_sql(
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     with contextlib.closing(client):
         for count in 1, 2:
-            with subprocess.Popen(
-                command, env=environment_of(RELEASES[version]), **pipes
-            ) as process:
+            with subprocess.Popen(command, env=environment_of(LATEST), **pipes) as process:
                 (old := Peer(process)).serve("t")
                 with SyncStore(open_store(url)):
                     client.execute(INSERT)
                     client.commit()
                 until(lambda count=count: calls.labels().count("sql") >= count)
-                assert f"{version}.0" == old.result("t", old.put("t", "own"))
+                assert f"{LATEST.version}.0" == old.result("t", old.put("t", "own"))

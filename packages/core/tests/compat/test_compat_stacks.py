@@ -1,11 +1,11 @@
-"""Release 0.7 reads the report of a current worker that has stacks in it."""
+"""The latest release reads the report of a current worker that has stacks in it."""
 
 import asyncio
 import subprocess
 import sys
 
 import pytest
-from releases import RELEASES
+from releases import LATEST
 
 from alkstore_core import App, open_store
 from alkstore_core.fleet import Fleet
@@ -32,11 +32,11 @@ asyncio.run(main(*sys.argv[1:]))
 
 
 @pytest.mark.repeat
-async def test_0_7_lists_a_job_whose_stack_is_reported(environment_of, tmp_path):
+async def test_the_latest_release_lists_a_job_whose_stack_is_reported(environment_of, tmp_path):
     """A job with `keep_logs` hangs in a current worker, until the worker's report has its stack.
-    Release 0.7 still lists that worker's job, and reads its status.
+    The latest release lists that worker's job, and reads its status.
     """
-    url, environment = f"sqlite:///{tmp_path}/jobs.db", environment_of(RELEASES["0.7"])
+    url, environment = f"sqlite:///{tmp_path}/jobs.db", environment_of(LATEST)
     async with open_store(url) as store:
         app, fleet = App(store, keep_logs=True), Fleet(store)
 

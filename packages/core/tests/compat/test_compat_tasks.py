@@ -3,16 +3,16 @@
 import asyncio
 
 import pytest
-from releases import WITH_TASKS, each_recording
+from releases import each_recording
 from sample_data import NOW, known_fields
 from sample_tasks import INVOICE, KEY, LEASE, Sample, until
 
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import TaskCancelled, TaskFailed
 
-each_release = each_recording("store", WITH_TASKS)
+each_release = each_recording("store", since="0.2")
 # From 0.3, a result commits with the acknowledgement.
-only_0_2 = each_recording("store", ["0.2"])
+only_0_2 = pytest.mark.parametrize("release", ["0.2"], indirect=True)
 
 
 class Recorded(Sample):
@@ -146,6 +146,7 @@ def _times(sample):
     return sorted(int(call.timestamp()) for call in sample.calls if not isinstance(call, str))
 
 
+@pytest.mark.slow
 @only_0_2
 async def test_an_old_job_with_a_stored_result_counts_as_succeeded(sample, clock):
     """A worker of release 0.2 stored a job's result, and was killed before it removed the job from

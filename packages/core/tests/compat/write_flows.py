@@ -76,7 +76,7 @@ async def read(flows, refs):
     for label, ref in refs.items():
         status = dataclasses.asdict(await flows.app.ref(ref).status())
         found[label] = status | {"workflow": await fleet.workflow(ref)}
-        if hasattr(fleet, "timeline") and (details := await fleet.task_job(ref)):  # From 0.4.
+        if details := await fleet.task_job(ref):
             # The wording of a reason may change.
             reason = details.waiting_for and as_json(details.waiting_for) | {"text": None}
             found[label] |= {"reason": reason, "kept": details.kept}
