@@ -73,6 +73,7 @@ def _has(data: Data, key: str, version: str | None, now: int) -> bool:
 
 
 def _store(data: Data, writes: Sequence[RecordWrite], now: int) -> None:
-    for key, value, version, ttl, owner in writes:
-        expires_at = None if ttl is None else saturating_add(now, ttl)
-        data.records[key] = StoredRecord(key, value, version, expires_at, owner, now)
+    for write in writes:
+        expires_at = None if write.ttl is None else saturating_add(now, write.ttl)
+        row = StoredRecord(write.key, write.value, write.version, expires_at, write.owner, now)
+        data.records[write.key] = row

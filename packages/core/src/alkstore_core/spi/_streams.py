@@ -78,7 +78,7 @@ class StreamSession(ABC):
     async def get_offset(self, stream: str, consumer: str) -> int:
         """Return the consumer's saved offset, or 0.
 
-        In a transaction, make other transactions that read it wait for this one (contract 0.2).
+        In a transaction, make other transactions that read it wait for this one.
         """
 
     @abstractmethod
@@ -153,6 +153,6 @@ class StreamSession(ABC):
 
     def _cannot_control(self, method: str) -> NotSupported:
         return NotSupported(
-            f"this feature needs Session.{method}() from contract 0.8, which "
-            f"{type(self).__name__} does not implement; upgrade the engine"
+            f"this feature needs Session.{method}(), which {type(self).__name__} does not "
+            "implement; upgrade the engine"
         )
