@@ -146,6 +146,27 @@ except FileExistsError:
     assert "the same facts in all processes" in place.run("--jobs", "2", check=3)[1]
 
 
+@pytest.mark.slow
+def test_a_skip_is_not_excused_if_pytests_harnesses_disagree(place):
+    """One test gets a harness whose engine has tasks, so the skipped property is missing."""
+    module = """
+    import pytest
+    from alkstore_contract.conformance import *
+    from alkstore_mem import MemStore
+    from fake_engine import Engine
+
+    class Full(Engine):
+        def store(self, address, clock):
+            return MemStore()
+
+    @pytest.fixture
+    def alkstore_harness(request):
+        return Full() if "first" in request.node.name else Engine()
+    """
+    place.write("test_contract.py", module)
+    assert "missing: fake.records" in place.pytest(check=1)[1]
+
+
 @pytest.mark.parametrize("session", ["AutoSession", "DictTx"])
 @pytest.mark.parametrize("member", [*OPTIONAL_GROUPS["tasks"], "settle", "stores_records"])
 async def test_any_part_of_the_group_counts(minimal, monkeypatch, session, member):

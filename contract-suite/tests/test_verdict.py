@@ -80,6 +80,21 @@ def test_a_problem_with_the_whole_run_makes_it_incomplete():
     assert "incomplete" == judge(EXPECTED, BOTH, reasons=["selected"]).status
 
 
+@pytest.mark.parametrize(
+    ("without", "results", "state", "status"),
+    [
+        (["tasks"], [], "inapplicable", "conforms"),
+        ([], [], "missing", "incomplete"),
+        (["tasks"], [outcome("a.tasks", error="wrong")], "failed", "does-not-conform"),
+    ],
+)
+def test_only_a_missing_group_excuses_a_property(without, results, state, status):
+    """A property that needs tasks may go untested on an engine without them, but may not fail."""
+    expected = EXPECTED | {"a.tasks": Expected(digest="d1", cases=1, needs="tasks")}
+    verdict = judge(expected, BOTH + results, without=without)
+    assert (state, status) == (verdict.standings["a.tasks"].state, verdict.status)
+
+
 def test_an_unknown_property_is_incomplete():
     """Every contract property has passed, but `judge` is also given a result for a property
     that the suite does not have. It rates the run "incomplete", and names the unknown property.
