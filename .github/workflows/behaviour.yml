@@ -1,6 +1,6 @@
 name: behaviour
 
-# Compares the whole tables of calls and connections with every release. CI runs only a sample.
+# Compares the whole tables of calls and connections with the latest release. CI runs a sample.
 on:
   workflow_call:
   workflow_dispatch:

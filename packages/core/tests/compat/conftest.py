@@ -24,15 +24,21 @@ pytest.register_assert_rewrite("sample_flows")
 
 
 def pytest_configure(config):
-    """Register this suite's marker."""
-    config.addinivalue_line("markers", "older: a later release has recorded this case's sample")
+    """Register this suite's markers."""
+    for line in (
+        "older: a later release has recorded this case's sample",
+        "every_release: CI runs this slow test on every recording, and not only on the newest",
+    ):
+        config.addinivalue_line("markers", line)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Make the cases of all but a sample's newest recording `slow`."""
+    """On an older recording, make a quick test `slow`, and a slow one a `repeat`."""
     for item in items:
         if item.get_closest_marker("older"):
+            if item.get_closest_marker("slow") and not item.get_closest_marker("every_release"):
+                item.add_marker(pytest.mark.repeat)
             item.add_marker(pytest.mark.slow)
 
 

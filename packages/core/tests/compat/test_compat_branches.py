@@ -42,6 +42,7 @@ def refs(release, engine):
 
 
 @pytest.mark.slow
+@pytest.mark.every_release
 async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, engine, flows, refs):
     """An earlier release left a database with branching workflows, finished jobs and schedules. The
     current code reads the same values from it as that release did.

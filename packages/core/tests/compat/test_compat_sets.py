@@ -13,6 +13,7 @@ from alkstore_core import ManualClock, open_store
 
 @pytest.mark.slow
 @each_recording("sets")
+@pytest.mark.every_release
 async def test_an_old_loop_over_a_set_resumes_in_its_order(release, engine, restored):
     """A worker of an earlier release was killed while tasks and workflows were halfway through a
     loop over a set, from an argument or from a checkpoint. A current worker takes the items in the

@@ -164,6 +164,7 @@ async def test_old_workflows_reject_repeated_signals_and_keep_their_unique_keys(
 
 
 @pytest.mark.slow
+@pytest.mark.every_release
 async def test_a_current_worker_finishes_old_workflows_and_groups(flows, clock, caplog):
     """A worker of an earlier release was killed, and left unfinished workflows and jobs that wait
     for their turn in a group. A current worker finishes each of these with the expected outcome,
@@ -177,7 +178,7 @@ async def test_a_current_worker_finishes_old_workflows_and_groups(flows, clock, 
     unreported = {flows.refs[label] for label in ("unreported", "expired", "crashed", "expires")}
     deaths = [r for r in caplog.records if getattr(r, "event_name", "") == "alkstore.job.dead"]
     assert sorted(unreported) == sorted(record.task_id for record in deaths)
-    assert {"alkstore_core.worker._jobs.worker"} == {record.name for record in deaths}
+    assert {"alkstore_core.worker.jobs"} == {record.name for record in deaths}
     for dead in flows.alerts:
         assert ("fragile", flows.refs[dead.arguments["label"]]) == (dead.task, dead.id)
     errors = {dead.arguments["label"]: dead.error for dead in flows.alerts}
