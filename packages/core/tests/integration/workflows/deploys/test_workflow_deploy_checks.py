@@ -278,7 +278,7 @@ async def test_job_suspended_by_0_3_is_checked_once(store):
     before, wait = await state(store, ref), await records.get(f"step/{ref.id}/wait")
     value = {k: v for k, v in json.loads(wait.value).items() if k not in {"version", "run"}}
     await records.reader().put_records([record(wait.key, value, 60, ref.id)])
-    await records.reader().delete_record("chore/code-indexed", None)
+    await records.reader().delete_record("chore/waits-listed", None)
     assert [await deploy(store, typo), await deploy(store, typo)] == [1, 0]
     assert await state(store, ref) == before
 

@@ -16,7 +16,8 @@ from waiting import until
 from alkstore_core import App, DatabaseError, current_job
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
-from alkstore_core.support.stored_names import CODE_INDEXED_KEY
+from alkstore_core.support.stored_names import WAITS_LISTED_KEY
+from alkstore_core.worker import WorkflowHeld
 from alkstore_core.worker._tasks.workflows import deploys, listings, versions
 from alkstore_mem.testing import drain
 
@@ -162,7 +163,7 @@ async def test_job_resumes_after_an_old_worker_is_killed(store, clock, monkeypat
     new = deploys.Deploys(Records(store), release(store, skips)[0].runners(store)[0].tasks)
     checking = asyncio.create_task(new.run())
     try:
-        await until(lambda: Records(store).get(CODE_INDEXED_KEY))
+        await until(lambda: Records(store).get(WAITS_LISTED_KEY))
         await order.enqueue()
         await drain(old)
         await clock.advance(46)
@@ -226,7 +227,7 @@ async def suspend_without_version(store, count):
     records = Records(store)
     session = records.reader()
     await records.discard([(r.key, r.version) async for r in records.scan("code/")])
-    await session.delete_record(CODE_INDEXED_KEY, None)
+    await session.delete_record(WAITS_LISTED_KEY, None)
     for ref in refs:
         wait = await records.get(f"step/{ref.id}/wait")
         value = {k: v for k, v in json.loads(wait.value).items() if k != "version"}
@@ -246,20 +247,17 @@ async def test_the_migration_lists_only_waits_without_a_version(store):
     old, order = release(store, waits)
     await order.enqueue()
     await drain(old)
-    await Records(store).reader().delete_record(CODE_INDEXED_KEY, None)
+    await Records(store).reader().delete_record(WAITS_LISTED_KEY, None)
     await listings.list_unversioned_waits(Records(store))
     assert len(await Records(store).read_all("code/")) == 1
 
 
 @engine_independent
-@pytest.mark.parametrize("ttl", [None, 86_400])
-async def test_a_migrated_store_is_not_scanned_again(store, ttl):
-    """The marker of release 1.0, which expires, counts too and becomes permanent."""
+async def test_a_migrated_store_is_not_scanned_again(store):
+    """A scan reads the key of every step, so the marker spares later workers that cost."""
     await suspend_without_version(store, 1)
-    records = Records(store)
-    await records.reader().put_records([record(CODE_INDEXED_KEY, None, ttl)])
+    await Records(store).reader().put_records([record(WAITS_LISTED_KEY, None)])
     assert await resumed(store, skips) == 0
-    assert (await records.get(CODE_INDEXED_KEY)).expires_at is None
 
 
 @engine_independent
@@ -271,7 +269,23 @@ async def test_an_interrupted_migration_is_repeated(store, monkeypatch):
         with pytest.raises(DatabaseError):
             await resumed(store, skips)
     assert await resumed(store, skips) == 1
-    assert (await Records(store).get(CODE_INDEXED_KEY)).expires_at is None
+    assert (await Records(store).get(WAITS_LISTED_KEY)).expires_at is None
+
+
+async def test_message_holds_a_workflow_whose_topic_a_setting_has_renamed(store):
+    """The job waits for the old topic, so it would otherwise never notice the message."""
+    app, topics = App(store), ["old"]
+
+    @app.workflow(name="order")
+    async def order() -> int:
+        return await current_job().receive(topics[0], int)
+
+    ref = await order.enqueue()
+    await drain(app)
+    topics[0] = "new"
+    await ref.send("new", 5)
+    with pytest.raises(WorkflowHeld, match="old #1"):
+        await drain(app)
 
 
 async def test_signal_name_may_change_without_a_deploy(store):

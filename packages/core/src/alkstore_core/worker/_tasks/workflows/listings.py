@@ -9,7 +9,7 @@ from alkstore_core._job_records import layout
 from alkstore_core._state import keys
 from alkstore_core._state.waits import locate_waits
 from alkstore_core._store.records import PAGE, record
-from alkstore_core.support.stored_names import CODE_INDEXED_KEY, CODE_PREFIX, STEP_PREFIX
+from alkstore_core.support.stored_names import CODE_PREFIX, STEP_PREFIX, WAITS_LISTED_KEY
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
@@ -35,15 +35,14 @@ async def list_unversioned_waits(records: Records) -> None:
     The marker is written last, so an interrupted migration is repeated. Several workers can run it
     at the same time.
     """
-    marker = await records.get(CODE_INDEXED_KEY)
-    if marker is None:
-        after = ""
-        while page := await records.reader().scan_previews(STEP_PREFIX, after, PAGE, 1):
-            after = page[-1].record.key
-            waits = [each.key for each, _ in page if each.key == layout.wait(each.owner or "")]
-            await _list_unversioned(records, waits)
-    if marker is None or marker.expires_at is not None:
-        await (await records.writer()).put_records((record(CODE_INDEXED_KEY, None),))
+    if await records.get(WAITS_LISTED_KEY):
+        return
+    after = ""
+    while page := await records.reader().scan_previews(STEP_PREFIX, after, PAGE, 1):
+        after = page[-1].record.key
+        waits = [each.key for each, _ in page if each.key == layout.wait(each.owner or "")]
+        await _list_unversioned(records, waits)
+    await (await records.writer()).put_records((record(WAITS_LISTED_KEY, None),))
 
 
 async def _list_unversioned(records: Records, wait_keys: list[str]) -> None:
