@@ -38,9 +38,13 @@ def test_enqueue_reads_unicode_encodings_and_any_line_ending(enqueue, encoding):
         pytest.param("-", b"9" * 5000, "more than 4300 digits", id="digits"),
         ("--lines", b'{"a": 1}\n{"a": ', "line 2: cannot decode the payload"),
         ("{a: 1}", b"", "double quotes"),
-        ("--lines", b"[\n1,\n2\n]", "--lines takes one JSON value on each line"),
+        ("--lines", b"[\n1,\n2\n]", "pass - instead of --lines"),
         ("--lines", b'{\n"a": 1}', "line 1: cannot decode the payload: Expecting property name"),
-        ("--lines", '1\n"é"'.encode("cp1252"), "line 2: character 1 is not UTF-8"),
+        (
+            "--lines",
+            '1\n"é"'.encode("cp1252"),
+            "line 2: character 1 is not UTF-8; save the input as UTF-8\n",
+        ),
     ],
 )
 def test_invalid_input_is_explained(enqueue, mode, data, cause):

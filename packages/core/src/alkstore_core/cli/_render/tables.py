@@ -5,8 +5,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
-from rich.columns import Columns
-from rich.console import Group
 from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
@@ -14,9 +12,9 @@ from rich.text import Text
 from alkstore_core.cli._render.escaping import shown
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Iterable, Sequence
 
-    from rich.console import Console, ConsoleOptions, JustifyMethod, RenderableType, RenderResult
+    from rich.console import Console, ConsoleOptions, JustifyMethod, RenderResult
 
 GAP: Final = 2
 MIN_WIDTH: Final = 16
@@ -58,7 +56,9 @@ class Sheet:
             yield Text(self._title, style="bold cyan")
         if self._least_width() > options.max_width:
             for row in self._rows:
-                yield from self._paragraph(row)
+                yield row[0] if row[0].style else Text.assemble(row[0], style="bold")
+                fields = self._paragraph(row, options.max_width - GAP)
+                yield Padding(fields, (0, 0, 0, GAP), expand=False)
             return
         for segments in console.render_lines(self._table(), options.update(height=None)):
             line = Text.assemble(*((each.text, each.style or "") for each in segments))
@@ -82,14 +82,21 @@ class Sheet:
             table.add_row(*map(_fitted, self._columns, row))
         return table
 
-    def _paragraph(self, row: list[Text]) -> Iterator[RenderableType]:
-        yield row[0] if row[0].style else Text.assemble(row[0], style="bold")
-        short: list[Text] = []
-        long: list[Text] = []
+    def _paragraph(self, row: list[Text], room: int) -> Text:
+        lines = [Text()]
         for column, cell in zip(self._columns[1:], row[1:], strict=True):
             pair = Text.assemble((f"{column.title} ", "dim"), cell)
-            (long if column.long else short).append(_fitted(column, pair))
-        yield Padding(Group(Columns(short, padding=(0, GAP)), *long), (0, 0, 0, GAP), expand=False)
+            if column.long and not column.wrap:
+                pair.truncate(room, overflow="ellipsis")
+            if column.long or lines[-1].cell_len + GAP + pair.cell_len > room:
+                lines.append(pair)
+            elif lines[-1].cell_len:
+                lines[-1].append_text(Text(" " * GAP)).append_text(pair)
+            else:
+                lines[-1].append_text(pair)
+            if column.long:
+                lines.append(Text())
+        return Text("\n").join(line for line in lines if line.cell_len)
 
 
 def _fitted(column: Column, cell: Text) -> Text:
