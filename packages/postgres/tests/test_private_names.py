@@ -78,5 +78,5 @@ def test_each_drivers_connections_are_recognized(kind, monkeypatch):
     original, renamed = resolve_name(":".join(kind)), type("Renamed", (), {})
     monkeypatch.setattr(".".join(kind), renamed)
     assert [kind, kind, None] == list(
-        map(uncommitted._kind_of.__wrapped__, (original, renamed, int))
+        map(uncommitted._kind_of_class.__wrapped__, (original, renamed, int))
     )

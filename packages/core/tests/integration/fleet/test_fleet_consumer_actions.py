@@ -409,10 +409,10 @@ async def test_a_holder_that_ignores_the_pause_prevents_a_move(desk, fleet, stor
         await desk.has_handled(1)
         await fleet.pause_consumer(*NAMES)
         saved = (await desk.reaches(state="paused")).offset
-    await store.try_lock(KEYS.lock, "older", 30)
+    await store.try_lock(KEYS.lock, "other", 30)
 
-    await desk.reaches(state="running", worker="older")
-    with pytest.raises(InvalidArgument, match=r"releases before 0\.8 ignore a pause"):
+    await desk.reaches(state="running", worker="other")
+    with pytest.raises(InvalidArgument, match="has not paused in other"):
         await fleet.move_consumer(*NAMES, "start", timeout=0)
     with pytest.raises(consumer_actions.BusyError):
         await consumer_actions.set_offset(Records(store), KEYS, saved, 0)

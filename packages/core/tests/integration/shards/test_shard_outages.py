@@ -262,9 +262,9 @@ async def test_busy_shards_claim_whole_batches(monkeypatch):
     claim_many = intake.claim_many
 
     async def counted(*args):
-        jobs, empty = await claim_many(*args)
-        sizes.append(len(jobs))
-        return jobs, empty
+        claimed = await claim_many(*args)
+        sizes.append(len(claimed.jobs))
+        return claimed
 
     @app.task
     async def work() -> None:

@@ -1,7 +1,5 @@
 """Give any engine the methods with which the Postgres engine notices lost commits."""
 
-from alkstore_core.spi import Claimed
-
 
 class EpochSession:
     """Wraps a real session, and answers with the epoch of the simulated `Database`."""
@@ -17,10 +15,10 @@ class EpochSession:
         return self._database.epoch
 
     async def claim_many(self, *args, **kwargs):
-        return Claimed(*await self._real.claim_many(*args, **kwargs), epoch=self._database.epoch)
+        return (await self._real.claim_many(*args, **kwargs))._replace(epoch=self._database.epoch)
 
     async def claim_ahead(self, *args, **kwargs):
-        return Claimed(*await self._real.claim_ahead(*args, **kwargs), epoch=self._database.epoch)
+        return (await self._real.claim_ahead(*args, **kwargs))._replace(epoch=self._database.epoch)
 
     async def add_records_in(self, epoch, writes):
         return await self._real.add_records(writes) if epoch == self._database.epoch else None

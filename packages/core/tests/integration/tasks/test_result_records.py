@@ -144,9 +144,9 @@ async def test_pruning_deletes_a_bounded_size_per_transaction(records, clock, mo
     await clock.advance(61)
     batches, prune = [], record_pruning.prune_records
 
-    def spy(batch, pins):
+    def spy(batch):
         batches.append(batch)
-        return prune(batch, pins)
+        return prune(batch)
 
     monkeypatch.setattr(record_pruning, "prune_records", spy)
     await records.prune()

@@ -48,7 +48,7 @@ class PartlyForwarding(Forwarding):
         return adapter and Forwarding(adapter)
 
     def __getattr__(self, name):
-        if name in {"identify", "connection_of"}:
+        if name == "identify":
             raise AttributeError(name)
         return super().__getattr__(name)
 
@@ -160,8 +160,8 @@ def test_shard_that_wraps_a_sql_store_or_engine_joins(path, connection, build):
 
 
 async def test_a_wrapped_engine_keeps_the_connection(path):
-    """`tx.connection` works through a wrapper that does not forward `connection_of`."""
-    async with with_partly_forwarding_engine(path) as store, store.transaction() as tx:
+    """`tx.connection` works through a wrapper that forwards `connection_of`."""
+    async with with_forwarding_engine(path) as store, store.transaction() as tx:
         assert (await tx.connection.exec_driver_sql("SELECT 1")).scalar() == 1
 
 
