@@ -52,6 +52,14 @@ def test_columns_are_aligned_without_trailing_spaces():
     assert ["7", "  state dead"] == [line.rstrip() for line in drawn(sheet, 13)[:2]]
 
 
+def test_only_long_columns_give_up_width():
+    """A ref stays on one line, although it is wider than the error beside it may be."""
+    columns = [Column("ref"), Column("error", long=True)]
+    _, line = drawn(Sheet("", columns, [("r" * 32, "e" * 50)]), 54)
+
+    assert "r" * 32 + "  " + "e" * 19 + "…" == line
+
+
 def test_a_long_name_wraps_and_stays_complete():
     """A name is needed for the next command, so it is not truncated."""
     columns = [Column("name", long=True, wrap=True), Column("ready", right=True)]
