@@ -46,7 +46,7 @@ def impatient(monkeypatch):
 def lines(caplog):
     """What the listener has logged so far."""
     caplog.set_level(logging.INFO, "alkstore_postgres")
-    return lambda: [r.getMessage() for r in caplog.records if r.name == listener.__name__]
+    return lambda: [r.getMessage() for r in caplog.records if r.name == "alkstore_postgres"]
 
 
 async def until(condition, within=30.0):
@@ -288,7 +288,7 @@ async def test_the_listener_resumes_only_after_a_standby_is_promoted(
     standby, where LISTEN fails. The subscription gets no RECONNECTED notice until the server is
     promoted to primary. After that, it receives notifications again.
     """
-    caplog.set_level(logging.DEBUG, listener.__name__)
+    caplog.set_level(logging.DEBUG, "alkstore_postgres")
     signals = signals_on(own_server.url)
     subscription = await signals.subscribe(X)
     await asyncio.to_thread(own_server.stop)
