@@ -27,7 +27,7 @@ from alkstore_core.otel._attributes import (
 )
 from alkstore_core.otel._error_guard import Guard, error_text
 from alkstore_core.otel._propagation import carrier_of, creation_context, with_trace_headers
-from alkstore_core.spi import FollowUp, Session
+from alkstore_core.spi import OPTIONAL_GROUPS, FollowUp, Session
 from alkstore_core.store import Store
 from alkstore_core.sync._store import SyncStore
 from alkstore_core.worker import App
@@ -305,5 +305,8 @@ def _traced(plain: type[Session]) -> type[Session]:  # noqa: C901 - it defines a
                 offsets: list[int] = await super().append(stream, entries, wake=wake)
                 return sent.record_ids(offsets)
 
+    # A shortcut stores its job without the methods above. Its default declines, so core uses them.
+    for name in OPTIONAL_GROUPS["shortcuts"]:
+        setattr(Traced, name, getattr(Session, name))
     Traced.__name__ = Traced.__qualname__ = f"Traced{plain.__name__}"
     return Traced
