@@ -63,7 +63,7 @@ async def follow_runs(
 ) -> dict[str, list[FollowedRun]]:
     """Read the runs that each `lastrun/` value names, oldest first."""
     found = {
-        key: [FollowedRun([job], last.get("queue", "")) for job in _jobs_in(last)]
+        key: [FollowedRun([job], last.get("queue", "")) for job in jobs_in(last)]
         for key, last in last_runs.items()
     }
     unread = [run for runs in found.values() for run in runs]
@@ -74,7 +74,7 @@ async def follow_runs(
         unread += [run for run in batch if _update(run, stored)]
     dying = [runs for runs in found.values() if any(run.death for run in runs)]
     unended = [run for runs in dying for run in runs if run.state == "open" and not run.death]
-    if unended and await _may_read_jobs(session):
+    if unended and await may_read_jobs(session):
         for start in range(0, len(unended), _BATCH):
             await _pass_if_gone(session, unended[start : start + _BATCH])
     return found
@@ -97,7 +97,8 @@ def worth_following(runs: Sequence[FollowedRun]) -> list[FollowedRun]:
     return [run for run in runs if run in chosen]
 
 
-def _jobs_in(last_run: dict[str, Any]) -> list[str | int]:
+def jobs_in(last_run: dict[str, Any]) -> list[str | int]:
+    """Return the jobs of the runs that a `lastrun/` value follows, oldest first."""
     return [*last_run.get("earlier", ()), last_run["job"]] if "job" in last_run else []
 
 
@@ -122,7 +123,7 @@ def _update(run: FollowedRun, stored: Mapping[str, StoredRecord]) -> bool:
     return "job" in end
 
 
-async def _may_read_jobs(session: Session) -> bool:
+async def may_read_jobs(session: Session) -> bool:
     """Like `Runtime.role_may`, in the scheduler's transaction, which a denial would abort."""
     may = getattr(session, "has_privilege", None)
     return may is None or (await may("SELECT", "jobs") and await may("SELECT", "dead_jobs"))

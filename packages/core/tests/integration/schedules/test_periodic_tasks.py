@@ -63,13 +63,13 @@ class TestPeriodicTasks(WithProbes):
         assert sorted(runs) == hours
 
     @pytest.mark.parametrize(("limit", "overlapping"), [(None, 2), (1, 1)])
-    async def test_runs_overlap_unless_global_concurrency_is_one(
+    async def test_overlap_true_overlaps_unless_global_concurrency_is_one(
         self, app, store, clock, gates, probe, limit, overlapping
     ):
-        """A periodic task's second run starts while its first is still running, unless the task has
+        """With `overlap=True`, a second run starts while the first is running, unless the task has
         `global_concurrency=1`.
         """
-        gates.task(app, "t", every=10, global_concurrency=limit)
+        gates.task(app, "t", every=10, overlap=True, global_concurrency=limit)
 
         async def has_jobs(count):
             return len(await store.queue("t").jobs()) == count

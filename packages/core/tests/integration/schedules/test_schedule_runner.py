@@ -40,7 +40,7 @@ async def test_equivalent_schedule_keeps_missed_runs(store, clock, kind, other):
     """
     await Process.start(store, kind, cron="@daily", catch_up=2)
     await clock.advance(2 * DAY + 5)
-    process = await Process.start(store, kind, **other, catch_up=2)
+    process = await Process.start(store, kind, **other, catch_up=2, overlap=True)
     assert await process.runs_at(3 * DAY) == [DAY, 2 * DAY, 3 * DAY]
 
 
@@ -91,7 +91,12 @@ async def test_schedule_that_one_worker_cannot_fire_is_fired_by_another(store, c
     """
     able, unable = App(store, queues=["new"]), App(store)
     unable.task(lambda: None, name="t")
-    await able.task(lambda: None, name="t").using(queue="new").bind().schedule("t", every=MINUTE)
+    await (
+        able.task(lambda: None, name="t")
+        .using(queue="new")
+        .bind()
+        .schedule("t", every=MINUTE, overlap=True)
+    )
     processes = [Process(store, unable), Process(store, able)]
     for _ in range(3):
         for process in processes:

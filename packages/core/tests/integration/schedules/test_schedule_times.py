@@ -241,10 +241,10 @@ async def test_manual_run_does_not_move_the_next_scheduled_run(site, clock, kind
 @both_kinds
 async def test_a_paused_task_is_still_scheduled(site, store, clock, kind):
     """While `Fleet.pause` holds a task's queue, its schedule keeps enqueuing
-    jobs, which wait in the queue.
+    jobs, and up to `catch_up` of them wait in the queue.
     """
     await site.fleet.pause("t")
-    async with running(await site.deploy(kind, every=MINUTE)):
+    async with running(await site.deploy(kind, every=MINUTE, catch_up=2)):
         await site.settled(MINUTE)
         for count in (1, 2):
             await clock.advance(MINUTE)
@@ -265,8 +265,8 @@ async def test_worker_options_decide_which_schedules_it_fires(site, store, clock
     fires a periodic task only if it serves that task's queue. With `schedules=False` it fires
     nothing.
     """
-    app = await site.deploy("saved", ["saved"], every=MINUTE)
-    app.task(lambda: None, name="periodic", queue="mail", every=MINUTE)
+    app = await site.deploy("saved", ["saved"], every=MINUTE, catch_up=2)
+    app.task(lambda: None, name="periodic", queue="mail", every=MINUTE, catch_up=2)
     marker = app.task(lambda: None, name="marker", queue="other", keep_result=HOUR)
     await store.schedule("plain", "@every 1m", "plain", None)
     await drain(app)

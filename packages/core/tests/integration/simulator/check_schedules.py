@@ -127,11 +127,7 @@ class _Schedule:
         for at in range(math.ceil(began) + 2, int(min(ended, history.ended)) - 2):
             wall = int(self._wall(at))
             is_due = not wall % period and self._is_settled(at)
-            if (
-                is_due
-                and wall not in fired
-                and (timetable.get("overlap", True) or not self._is_live(at))
-            ):
+            if is_due and wall not in fired and (timetable.get("overlap") or not self._is_live(at)):
                 yield "schedule gap", f"{self._name} did not run for {wall}, at {at - 1000} s"
 
     def _pauses(self, timetable, versions):

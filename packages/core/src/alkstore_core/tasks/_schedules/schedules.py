@@ -23,7 +23,7 @@ from alkstore_core.tasks._schedules.stored import (
     Schedule,
     key_of,
     key_prefix,
-    no_overlap,
+    overlap_options,
     schedule_in,
 )
 
@@ -57,8 +57,8 @@ class TaskSchedule:
     """The next run time. It can be in the past if no worker is enqueuing scheduled jobs."""
     last_run_at: int | None
     """The scheduled time of the latest run that was enqueued, or `None` if none was."""
-    overlap: bool = True
-    """False if a run is skipped while the previous one is pending or running."""
+    overlap: bool | None = True
+    """`None` if its jobs take turns, and false if a run is skipped while one is unfinished."""
     paused: bool = False
     last_run: LastRun | None = field(default=None, compare=False)
     """The latest run and how it ended. Only the methods that list schedules fill it in."""
@@ -91,7 +91,7 @@ class NewSchedule:
         options: CallOptions,
         times: Timetable,
         *,
-        overlap: bool,
+        overlap: bool | None,
     ) -> None:
         self._key = key_of(name)
         self._times = times
@@ -102,14 +102,17 @@ class NewSchedule:
                 f"limit is {MAX_ARGUMENT_BYTES:,}; store the data and pass its key"
             )
         kept: Any = {key: value for key, value in options.items() if key not in _NOT_STORED}
-        if not overlap:
-            if kept.get("unique_until") == "started":
-                raise InvalidArgument(
-                    f"schedule {name!r} cannot use both overlap=False and unique_until='started'; "
-                    "remove one"
-                )
-            if kept.get("unique_key") is None:
-                kept |= no_overlap(self._key)
+        if kept.get("unique_until") != "started":
+            if overlap is None and kept.get("unique_key") is not None:
+                overlap = False  # The call's own key already allows only one unfinished job.
+        elif overlap is False:
+            raise InvalidArgument(
+                f"schedule {name!r} cannot use both overlap=False and unique_until='started'; "
+                "remove one"
+            )
+        for option, value in overlap_options(self._key, overlap=overlap).items():
+            if kept.get(option) is None:
+                kept[option] = value
         kept["headers"] = hooked_headers(task, options.get("headers") or {})
         self._state = {
             "task": task.name,
@@ -117,6 +120,7 @@ class NewSchedule:
             "timezone": times.timezone,
             "catch_up": times.catch_up,
             "options": kept,
+            "merges": overlap is None,
             "payload": payload.decode(),
         }
         # Validate the job now, so that an error reaches the caller and not a worker.
@@ -203,7 +207,7 @@ def _describe(schedule: Schedule, run: LastRun | None = None) -> TaskSchedule:
         catch_up=state["catch_up"],
         next_run_at=state["next"],
         last_run_at=state["ran"],
-        overlap=schedule.overlaps,
+        overlap=None if schedule.merges else schedule.overlaps,
         paused=schedule.paused,
         last_run=run,
     )

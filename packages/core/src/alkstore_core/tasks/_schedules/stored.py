@@ -107,6 +107,12 @@ class Schedule(NamedTuple):
         options = self.options
         return options.get("unique_key") is None or options.get("unique_until") == "started"
 
+    @property
+    def merges(self) -> bool:
+        """Whether its jobs take turns under a lock, and the runs that wait are merged."""
+        # Release 1.0 keeps the field when it saves a task schedule again, but drops the lock.
+        return bool(self.state.get("merges")) and self.options.get("lock") is not None
+
     def changed(self, **fields: Any) -> Schedule:
         """Return a copy with other values in its state."""
         return self._replace(state={**self.state, **fields})
@@ -162,6 +168,7 @@ class Schedule(NamedTuple):
         *,
         ref: str = "",
         hooks: bool = True,
+        run_at: int | None = None,
     ) -> NewJob:
         """Build the job for the run at `time`.
 
@@ -170,6 +177,8 @@ class Schedule(NamedTuple):
         """
         headers = {**(self.options.get("headers") or {}), SCHEDULED_HEADER: str(time)}
         options: CallOptions = {**self.options, "headers": headers}
+        if run_at is not None:
+            options["run_at"] = run_at
         if isinstance(task, RemoteTask):
             if self.state.get("hooks"):
                 headers[SENT_HEADER] = keys.NEEDS_HOOKS
@@ -220,6 +229,12 @@ def key_prefix(text: str) -> str:
     return SCHEDULE_PREFIX + text.encode(errors="surrogatepass").hex()
 
 
-def no_overlap(key: str) -> CallOptions:
-    """Return the options that give the schedule with this key one live job at a time."""
-    return {"unique_key": RESERVED_PREFIX + key}
+def overlap_options(key: str, *, overlap: bool | None) -> CallOptions:
+    """Return the options that keep the jobs of the schedule with this key apart.
+
+    A lock allows one running job, and is free while a job waits for a retry. A unique key allows
+    one job in any unfinished state.
+    """
+    if overlap is None:
+        return {"lock": RESERVED_PREFIX + key}
+    return {} if overlap else {"unique_key": RESERVED_PREFIX + key}

@@ -13,6 +13,7 @@ from alkstore_core._store.records import new_id, record
 from alkstore_core.support.transaction_hints import CURRENT_LEASE, LeaseId
 from alkstore_core.tasks._enqueuing.producer import write_many
 from alkstore_core.tasks._schedules.control import replace
+from alkstore_core.worker._tasks.scheduling.merging import MAX_LISTED, Merged, merge
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Sequence
@@ -34,7 +35,7 @@ class Firing(NamedTuple):
     times: Sequence[int] = ()
     sample: NewJob | None = None
     """The first job, built without calling hooks."""
-    jobs: Callable[[], list[NewJob]] = list
+    jobs: Callable[[Merged], list[NewJob]] = lambda _: []
     """Builds the jobs and calls their hooks, so call it only once the schedule is locked."""
 
 
@@ -48,27 +49,34 @@ async def commit(session: Session, firings: Sequence[Firing], now: int) -> list[
     # No application's transaction locks a periodic task, so waiting for its record is brief.
     done = [each for each in free if not each.entry and await replace(session, each.schedule)]
     done += await _take(session, [each for each in free if each.entry])
-    batches = [each.jobs() for each in done]
+    plans = await merge(session, [(each.schedule, each.times) for each in done], now)
+    batches = [each.jobs(plan) for each, plan in zip(done, plans, strict=True)]
     holders = set(await write_many(session, [job for jobs in batches for job in jobs]))
     writes: list[RecordWrite] = []
     obsolete = []
     runs: dict[str, dict[str, Any]] = {}
-    for each, jobs in zip(done, batches, strict=True):
-        ran = []
-        for time, job in zip(each.times, jobs, strict=True):
-            if job.ref in holders:
-                ran.append(time)
-                runs[each.schedule.key] = {"at": time, "job": job.ref}
-            else:
-                runs.setdefault(each.schedule.key, {})["skipped_at"] = time
+    for each, plan, jobs in zip(done, plans, batches, strict=True):
+        ran = {t: job.ref for t, job in zip(plan.times, jobs, strict=True) if job.ref in holders}
+        if each.times:
+            runs[each.schedule.key] = _last_run(each, plan, ran)
         if each.entry:
-            writes += (each.schedule.changed(ran=ran[-1]) if ran else each.schedule).writes(now)
+            writes += (each.schedule.changed(ran=max(ran)) if ran else each.schedule).writes(now)
             obsolete.append((each.entry.key, each.entry.version))
     if writes:
         await session.put_records(writes)
         await session.discard_records(obsolete)
     await save_runs(session, runs)
     return done
+
+
+def _last_run(firing: Firing, plan: Merged, ran: dict[int, str]) -> dict[str, Any]:
+    """Describe a firing for `save_runs`. `ran` has the ref of each new job, by its run time."""
+    run: dict[str, Any] = {"at": max(ran), "job": ran[max(ran)]} if ran else {}
+    if ran and firing.schedule.merges:
+        run["unfinished"] = [*plan.unfinished, *ran.values()][-MAX_LISTED:]
+    if firing.times[-1] not in ran:
+        run["skipped_at"] = firing.times[-1]
+    return run
 
 
 async def set_aside(

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.timetable import ON_TIME_S
-from alkstore_core.tasks._schedules.stored import no_overlap
+from alkstore_core.tasks._schedules.stored import overlap_options
 
 if TYPE_CHECKING:
     from alkstore_core._state.timetable import Timetable
@@ -37,7 +37,8 @@ def declared(schedule: Schedule, task: Definition, now: int, app: str | None) ->
         "since": _starts(schedule, timetable, now),
         "spec": timetable.spec,
         "catch_up": timetable.catch_up,
-        "using": {} if task.overlap else no_overlap(schedule.key),
+        "using": overlap_options(schedule.key, overlap=task.overlap),
+        "merges": task.overlap is None,
         "hooks": bool(task.hooks.on_enqueue),
         "queue": task.engine_queue(),
         "priority": task.priority,
