@@ -67,14 +67,17 @@ def renewed(published: StoredRecord | RecordWrite) -> RecordWrite:
     return RecordWrite(published.key, published.value, new_id(), ttl, published.owner)
 
 
-async def end_conversations(session: Session, cancelled: Sequence[Job]) -> list[str]:
+async def end_conversations(
+    session: Session, ended: Sequence[Job], *, clean_up: bool = True
+) -> list[str]:
     """Enqueue the clean-ups of jobs that this transaction has deleted, and renew their values.
 
     Return the subjects that workers must check, to report the messages that are left unread.
+    `clean_up` is false for jobs that were not cancelled.
     """
-    prefixes = [clean_up_key(ref_of(job)) for job in cancelled]
-    prefixes += [published_prefix(ref_of(job)) for job in cancelled]
-    prefixes += [messages_prefix(inbox_of(job)) for job in cancelled]
+    prefixes = [clean_up_key(ref_of(job)) for job in ended]
+    prefixes += [published_prefix(ref_of(job)) for job in ended]
+    prefixes += [messages_prefix(inbox_of(job)) for job in ended]
     found = dict(zip(prefixes, await session.scan_prefixes(prefixes, 1), strict=True))
 
     async def pages(prefix: str) -> AsyncIterator[list[StoredRecord]]:
@@ -84,16 +87,16 @@ async def end_conversations(session: Session, cancelled: Sequence[Job]) -> list[
             page = await session.scan_records(prefix, page[-1].key, _PAGE)
 
     clean_ups, subjects = list[FollowUp](), list[str]()
-    for job in cancelled:
+    for job in ended:
         async for page in pages(clean_up_key(ref_of(job))):
-            clean_ups += clean_up_jobs(job, page)
+            clean_ups += clean_up_jobs(job, page) if clean_up else ()
         async for page in pages(published_prefix(ref_of(job))):
             await session.put_records([renewed(each) for each in page])
         if found[messages_prefix(inbox_of(job))]:
             subjects.append(INBOX_PREFIX + inbox_of(job))
     if queues := sorted({job.queue for job in clean_ups}):
         await session.insert_many(clean_ups, wake=[Topic("queue", queue) for queue in queues])
-    await _renew_pointers(session, cancelled)
+    await _renew_pointers(session, ended)
     return subjects
 
 

@@ -10,7 +10,7 @@ import json
 import math
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records.stop_requests import request_keys
+from alkstore_core._job_records.late_cancels import death_marker, find_late_cancels
 from alkstore_core._state import keys
 from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.support.stored_names import DEATH_HORIZON_PREFIX, DEATH_PREFIX
@@ -42,7 +42,7 @@ def marker(ref: str, job_id: int, created_at: int) -> RecordWrite:
     A redrive gives the job a new id, so if it dies again, that death is reported too.
     """
     if ref:
-        return record(f"{DEATH_PREFIX}{ref}/{job_id}", None, keys.STATUS_TTL, ref)
+        return death_marker(ref, job_id)
     return record(f"{DEATH_PREFIX}{created_at}/{job_id}", None, PLAIN_TTL + RECENT_S)
 
 
@@ -53,12 +53,7 @@ async def cancelled_before_death(records: Records, ended: Iterable[Job]) -> set[
     such a death cancels the job instead. Read the jobs' outcomes after this call, not before it,
     or that commit can fall between the two reads.
     """
-    jobs = [job for job in ended if ref_of(job)]
-    wanted = sorted({key for job in jobs for key in request_keys(job)})
-    requests = {each.key async for each in records.get_many(wanted)}
-    asked = [job for job in jobs if not requests.isdisjoint(request_keys(job))]
-    markers = [marker(ref_of(job), job.id, job.created_at).key for job in asked]
-    return {*map(ref_of, asked)} - {each.owner async for each in records.get_many(markers)}
+    return {*map(ref_of, await find_late_cancels(records.reader(), ended))}
 
 
 def horizon_key(queue: str) -> str:

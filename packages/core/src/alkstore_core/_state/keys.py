@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.ids import digest as digest  # noqa: PLC0414 - used through this module
+from alkstore_core._job_records.outcomes import STATUS_TTL as STATUS_TTL  # noqa: PLC0414
+from alkstore_core._job_records.outcomes import result_channel as result_channel  # noqa: PLC0414
 from alkstore_core._store.records import channel, record, segment
 from alkstore_core.support.stored_names import (
     BEGUN_PREFIX,
@@ -16,7 +18,7 @@ from alkstore_core.support.stored_names import (
 )
 
 if TYPE_CHECKING:
-    from alkstore_core.spi import RecordWrite, Topic
+    from alkstore_core.spi import RecordWrite
 
 NEEDS_HOOKS: Final = "hooks"
 """In `SENT_HEADER`, says that no App's `on_enqueue` hooks have seen the job yet."""
@@ -29,8 +31,6 @@ BROKEN_TIME: Final = 0
 
 SHORT_TTL: Final = 60
 """The TTL in seconds of records that are not needed after their job is deleted."""
-STATUS_TTL: Final = 3600
-"""The TTL of the progress, errors and outcome of a task that keeps no result."""
 ONCE_TTL: Final = 86_400
 """The TTL in seconds of the records that mark a `once` call as done.
 
@@ -82,8 +82,3 @@ def due(time: int, version: str) -> str:
 def due_time(key: str) -> int:
     """Return the run time in a key that `due` built."""
     return int(key.split("/")[1])
-
-
-def result_channel(task: str) -> Topic:
-    """Return the channel that wakes callers who wait for a task's results."""
-    return channel(f"result:{digest(task)}")

@@ -18,6 +18,7 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._actions.deleting import messages_note
 from alkstore_core.fleet._actions.rerun import Reruns
+from alkstore_core.fleet._actions.succeeding import Success
 from alkstore_core.fleet._bulk import LIVE, Action, BulkResult, Plan
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._picks import Pick
@@ -178,6 +179,34 @@ class FleetSearch(FleetAccess):
         picks = [Pick.of(job)] if job else []
         plan = await Plan.read(self, "delete_dead", JobFilter(), picks=picks)
         return bool((await _apply(plan)).done)
+
+    async def mark_succeeded(
+        self, queue: str | JobSource, job_id: int, result: object = None
+    ) -> bool:
+        """End a task's dead job as succeeded, without running it again.
+
+        Use this once you know that the job has had its effect. A parent that is still waiting gets
+        `result`, and so does a dead parent when you redrive it.
+
+        Args:
+            queue: The job's task or queue.
+            job_id: The dead job's id.
+            result: What the task would have returned, for its parent and `TaskRef.result`.
+
+        Returns:
+            False if no dead job in `queue` has this id. A job that died after it was asked to stop
+            is cancelled instead, and also gives false.
+
+        Raises:
+            InvalidArgument: The job is not that of `App.task` or `App.workflow`, or `result` does
+                not match the task's return annotation, or nothing would read it.
+
+        """
+        number = check_i64("job_id", job_id)
+        job = await dead_job(self._store, await self._locate(queue, number), number, None)
+        if job is None:
+            return False
+        return await (await Success.prepare(self._records, job, result)).commit()
 
     async def delete_dead_matching(
         self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]

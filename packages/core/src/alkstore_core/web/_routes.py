@@ -108,6 +108,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
             post("/act-on-jobs", bulk.act),
             get("/progress", partial(show_progress, store)),
             post("/rerun", bulk.rerun),
+            post("/mark-succeeded", conversations.mark_succeeded),
             post("/signal", conversations.signal),
             post("/send-message", conversations.message),
             post("/discard-message", controls.discard_message),

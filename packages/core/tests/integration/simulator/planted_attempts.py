@@ -4,13 +4,13 @@
 import functools
 import sys
 
-from alkstore_core._state.deaths import cancelled_before_death
+from alkstore_core._job_records.late_cancels import complete_cancel, find_late_cancels
 from alkstore_core._state.status import iter_outcomes, read_status
 from alkstore_core.copying._markers import copy_starts
 from alkstore_core.support.own_saves import note_save
 from alkstore_core.worker._loop.jobs.attempts import Attempts
 from alkstore_core.worker._loop.jobs.commits import drop_reports_of_cancelled
-from alkstore_core.worker._loop.jobs.deaths import _cancel, report_deaths
+from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.streams.attempts import Attempts as EventAttempts
 from alkstore_core.worker._tasks.execution.at_most_once import mark_start, reject_wait
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
@@ -34,9 +34,9 @@ BUGS = [
     # A death wins over a cancel: after a lost claim, or when its worker saves it.
     ("cancel wins", _LAST, 0, report_deaths, "ref_of(job) in cancelled", "False"),
     ("cancel wins", _LAST, 9, drop_reports_of_cancelled, "run.ref in cancelled", "False"),
-    ("cancel wins", _TALK, 1, cancelled_before_death, "if ref_of(job)", "if False"),
+    ("cancel wins", _TALK, 1, find_late_cancels, "if ref_of(job)", "if False"),
     # That job loses its clean-ups, or a reader sees it fail first.
-    ("clean-up", _TALK, 1, _cancel, "await announce_deleted(session, (job,))", "pass"),
+    ("clean-up", _TALK, 1, complete_cancel, "await announce_deleted(session, (job,))", "pass"),
     ("cancelled status", _LAST, 0, read_status, 'live_state = "cancelled"', "pass"),
     ("cancelled result", _LAST, 0, iter_outcomes, "if ref in cancelled", "if False"),
     ("cancelled child", _LAST, 0, _collect, "records, jobs.values()", "records, ()"),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from typing import TYPE_CHECKING
 
 import click
@@ -13,7 +14,7 @@ from alkstore_core._state.frameworks import CANVAS_NOTES
 from alkstore_core._state.raised import list_raised
 from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun
-from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._errors import Refused, invalid_argument_as, say
 from alkstore_core.cli._job_ids import job_id, job_key
 from alkstore_core.cli._open_store import opened, selected
 from alkstore_core.cli._params import (
@@ -23,6 +24,7 @@ from alkstore_core.cli._params import (
     PastMoment,
     json_option,
     outbox_option,
+    typed_payload,
     url_option,
     yes_option,
 )
@@ -30,9 +32,12 @@ from alkstore_core.cli._prompts import ask, mention_absence, mention_failures
 from alkstore_core.cli._render.numbers import iso_time, some
 from alkstore_core.cli._render.output import report
 from alkstore_core.cli._render.progress import apply_with_progress
+from alkstore_core.cli._target import suggested
 from alkstore_core.fleet import Fleet, JobFilter
 from alkstore_core.fleet._actions.deleting import count_purged_messages, messages_note
+from alkstore_core.fleet._actions.succeeding import Success, dead_parent
 from alkstore_core.fleet._bulk import Plan
+from alkstore_core.fleet._findings import operand
 from alkstore_core.fleet._picks import Pick
 from alkstore_core.integers import I64_MAX
 
@@ -47,7 +52,7 @@ _PAGE = 1000
 
 @click.group()
 def dead() -> None:
-    """List, show, redrive, delete and purge dead jobs.
+    """List, show, redrive and delete dead jobs, or mark them as succeeded.
 
     QUEUE is a queue, a task, a named queue or TASK@QUEUE.
     """
@@ -159,7 +164,8 @@ async def delete(
         name = queue if outbox else jobs.name
         for each in numbers:
             number, kept = await job_key(store, jobs, each)
-            if (job := await dead_job(store, await jobs.locate(number), number, kept)) is None:
+            source = await jobs.locate(number)
+            if (job := await dead_job(store, source, number, kept, brief=True)) is None:
                 await mention_absence(store, "outbox" if outbox else "queue", name)
                 raise Refused(f"{name!r} has no dead job {each}, so nothing was deleted")
             picks.append(Pick.of(job))
@@ -171,6 +177,46 @@ async def delete(
     report(f"{some(deleted, 'dead job')} deleted", {"deleted": deleted}, as_json=as_json)
     if skipped := len(set(picks)) - deleted:
         raise Refused(f"{some(skipped, 'job')} had been redriven or deleted meanwhile")
+
+
+@dead.command(name="mark-succeeded", short_help="End a dead job as succeeded.")
+@click.argument("queue")
+@click.argument("number", type=job_id, metavar="ID")
+@click.option(
+    "--result",
+    default="null",
+    metavar="JSON",
+    help="What the task would have returned, for its parent and for ref.result().",
+)
+@yes_option
+@json_option
+@url_option
+async def mark_succeeded(
+    queue: str, number: int | str, result: str, url: str | None, *, yes: bool, as_json: bool
+) -> None:
+    """End a task's dead job as succeeded, without running it again.
+
+    ID is the job's number or its ref.id. Use this once you know that the job has had its effect.
+    If its parent has died of the failure, redrive the parent afterwards.
+    """
+    value = typed_payload(os.fsencode(result))
+    async with opened(url) as store:
+        jobs, records = await selected(store, queue, outbox=False), Records(store)
+        found, kept = await job_key(store, jobs, number)
+        if (job := await dead_job(store, await jobs.locate(found), found, kept)) is None:
+            await mention_absence(store, "queue", jobs.name)
+            raise Refused(f"{jobs.name!r} has no dead job {number}")
+        with invalid_argument_as(Refused):
+            success = await Success.prepare(records, job, value)
+        if not success.is_checked:
+            say("the result could not be checked in full; to check it, pass --app MODULE:APP")
+        ask(f"Mark job {job.id} of {jobs.name!r} as succeeded? This cannot be undone.", yes=yes)
+        if not await success.commit():
+            raise Refused(f"job {job.id} had been redriven, deleted or cancelled meanwhile")
+        if parent := await dead_parent(records, job):
+            command = suggested(f"dead redrive {operand(parent.queue)} {parent.id}")
+            say(f"its parent is dead; to let it go on: {command}")
+    report(f"job {job.id} marked as succeeded", {"id": job.id}, as_json=as_json)
 
 
 @dead.command()

@@ -9,11 +9,12 @@ from attrs import Factory, define
 
 from alkstore_core._job_records.cancellation import Cancellation
 from alkstore_core._job_records.layout import fan_outs
+from alkstore_core._job_records.outcomes import record_cancelled
 from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys, status
 from alkstore_core._state.celery_messages import actual_job, cancel_message, revoke_message
-from alkstore_core._state.flows.cancelling import cancel_descendants, record_cancelled
+from alkstore_core._state.flows.cancelling import cancel_descendants
 from alkstore_core._state.flows.unstopped import find_unstopped
 from alkstore_core._state.frameworks import call_in, framework_of
 from alkstore_core._store.records import ref_of
@@ -36,7 +37,7 @@ async def cancel_job(
 
     Unless `stop` is true, leave a running job alone and return `None`.
     """
-    if (job := await actual_job(records.store, source, job_id)) is None:
+    if (job := await actual_job(records.store, source, job_id, brief=True)) is None:
         return None
     if call_in(job.payload):
         return await cancel_message(records, job, stop=stop)

@@ -83,6 +83,14 @@ class ValueCodec:
         return self._type
 
     @property
+    def text(self) -> str:
+        """The annotation as it is written. Unlike `type`, this evaluates nothing."""
+        written = self._annotation if self.is_annotated else Any
+        if isinstance(written, str):
+            return written
+        return "None" if written is type(None) else inspect.formatannotation(written)
+
+    @property
     def has_sets(self) -> bool:
         """Whether a value may contain a set, whose order in JSON is then arbitrary."""
         if self._sets[0] is not (kind := self.type):

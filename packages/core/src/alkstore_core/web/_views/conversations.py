@@ -1,4 +1,4 @@
-"""The forms that send a signal or a message to a workflow."""
+"""The forms that give a job a value: a signal, a message or its result."""
 
 from __future__ import annotations
 
@@ -7,12 +7,13 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
-from alkstore_core._job_records.ids import digest
+from alkstore_core._job_records.ids import digest, ref_of
 from alkstore_core._store.records import Records, record
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._actions.sending import MessageRefusedError, awaited_topics, send_message
+from alkstore_core.fleet._actions.succeeding import Success, dead_parent
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.stored_names import USED_FORM_PREFIX
 from alkstore_core.web import _params as reading
@@ -63,6 +64,25 @@ class Conversations:
             status, problem = 400, str(error)
         unsent = {"name": name, "value": value, "problem": problem}
         return await self._jobs.show(request, visit, status, signal=unsent)
+
+    async def mark_succeeded(self, request: Request, visit: Visit) -> Response:
+        """End a dead job as succeeded, with the result that the operator has typed."""
+        form, records = await own_form(request, self._access, visit), Records(self._store)
+        value, ref = reading.field(form, "value") or "", request.query_params.get("ref", "")
+        job = await records.find_job(stored_ref(ref))
+        # After a redrive the id is another, so an old form cannot decide about a later death.
+        is_shown = job is not None and job.id == reading.required("id", reading.field(form, "id"))
+        try:
+            if job and is_shown and job.died_at is not None:
+                result = _decoded(value) if value.strip() else None
+                if await (await Success.prepare(records, job, result)).commit():
+                    parent = await dead_parent(records, job)
+                    done = self._access.sign(f"succeeded:{ref_of(parent) if parent else ''}")
+                    return see_other(url("job", ref=ref, done=done))
+        except (CodecError, InvalidArgument) as error:
+            unsent = {"value": value, "problem": str(error)}
+            return await self._jobs.show(request, visit, 400, result=unsent)
+        raise HTTPException(409, "Not marked: the job was already redriven, deleted or cancelled.")
 
     async def message(self, request: Request, visit: Visit) -> Response:
         """Send a message to a workflow, as `alkstore send` does."""

@@ -189,8 +189,8 @@ async def test_a_parent_sees_a_cancelled_child(trips, store, monkeypatch):
 
 
 @on_memory
-async def test_a_redrive_just_before_the_cancel_is_applied_wins(trips, store, monkeypatch):
-    """The job is running again, so nothing is undone."""
+async def test_a_redrive_that_races_the_worker_cancels_once(trips, store, monkeypatch):
+    """Both have found the request, and the clean-up is enqueued once."""
     await trips.claim(ref := await trips.trip.enqueue())
     assert await ref.cancel()
     await trips.lose_worker()
@@ -202,7 +202,60 @@ async def test_a_redrive_just_before_the_cancel_is_applied_wins(trips, store, mo
 
     monkeypatch.setattr(deaths, "_cancel", after_redrive)
     await trips.settle()
-    assert ((await ref.status()).state, trips.events) == ("pending", [])
+    assert ((await ref.status()).state, trips.events) == ("cancelled", ["clean-up"])
+
+
+@pytest.mark.parametrize("action", ["redrive", "delete", "purge", "mark_succeeded"])
+async def test_an_operators_action_completes_the_cancel(trips, store, clock, action):
+    """The job expires after its worker is lost, and an operator acts before any other worker."""
+    await trips.claim(ref := await trips.trip.using(expires=30).enqueue())
+    assert await ref.cancel()
+    await clock.advance(61)
+    assert await trips.queue.sweep_expired() == 1
+    (dead,), fleet = await trips.queue.dead_jobs(), Fleet(store)
+    if action == "redrive":
+        assert await trips.queue.redrive(dead.id) is None
+    elif action == "delete":
+        assert await fleet.delete_dead("trip", dead.id)
+    elif action == "purge":
+        assert await trips.queue.purge_dead(dead.died_at) == 0
+        assert await stored_job(store, ref)
+        assert await trips.queue.purge_dead() == 1
+    else:
+        assert not await fleet.mark_succeeded("trip", dead.id)
+    assert ((await ref.status()).state, await stored_job(store, ref)) == ("cancelled", None)
+    await trips.settle()
+    assert ((await ref.status()).state, trips.events) == ("cancelled", ["clean-up"])
+
+
+@on_memory
+@pytest.mark.parametrize("is_swept", [True, False])
+async def test_a_parents_redrive_completes_the_cancel(trips, store, clock, monkeypatch, is_swept):
+    """No worker has completed the child's cancel. The child is cleaned up, and not restarted."""
+
+    @trips.app.workflow(name="tour")
+    async def tour() -> None:
+        await current_job().call("trip", trips.trip.using(expires=30).bind())
+
+    parent = await tour.enqueue()
+    await drain(trips.app)
+    (child,) = await trips.queue.jobs()
+    await Fleet(store).run_now("trip", child.id)
+    assert await trips.queue.claim_one("lost")
+    assert await Fleet(store).cancel("trip", child.id)
+    await clock.advance(61)
+    monkeypatch.setattr(deaths, "_cancel", lambda *_: asyncio.sleep(0))
+    if is_swept:
+        await trips.queue.sweep_expired()
+    else:
+        monkeypatch.setattr(deaths, "expire_jobs", lambda *_: asyncio.sleep(0))
+    await run_now(store, parent)
+    await drain(trips.app, collect_errors=True)
+    assert trips.events == []
+    await store.queue("tour").redrive((await stored_job(store, parent)).id)
+    await drain(trips.app, collect_errors=True)
+    assert (trips.events, await trips.queue.jobs()) == (["clean-up"], [])
+    assert "was cancelled" in (await parent.status()).last_error
 
 
 async def test_a_job_that_has_timed_out_and_then_ends_is_cancelled(trips, store, clock, caplog):
