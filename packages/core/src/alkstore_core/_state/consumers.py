@@ -68,6 +68,8 @@ class Report:
     """The id of the pause for which the worker has stopped and saved its offset."""
     own_offset: int | None = None
     """The offset that the failing handler has saved itself, if any."""
+    is_running: bool | None = None
+    """Whether code of the failed attempt is still running."""
 
     def retries_despite(self, saved: int) -> bool:
         """Return whether only the handler's own save has passed the failing event."""

@@ -29,6 +29,7 @@ FINDING_LABELS: Final = {
     "consumer.stopped": "stopped",
     "consumer.stuck": "may hang",
     "diagnose": "check failed",
+    "job.hung": "hung",
     "job.orphaned": "worker lost",
     "job.slow": "may hang",
     "job.snoozing": "snoozing",

@@ -10,6 +10,7 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core.support.context_variables import set_to
+from alkstore_core.support.job_contexts import inherited
 
 if TYPE_CHECKING:
     from contextlib import AbstractContextManager
@@ -20,7 +21,7 @@ MAIN: Final = "main"
 DEFAULT: Final = object()
 """Stands for a `shard` option that was not given. `None` means the main store."""
 
-active_shard: Final[ContextVar[str | None]] = ContextVar("alkstore_shard", default=None)
+active_shard: Final[ContextVar[str | None]] = inherited(ContextVar("alkstore_shard", default=None))
 """The shard of the running job, or that of `App.use_shard`."""
 
 _NAME: Final = r"\w[\w.-]{0,62}"

@@ -40,7 +40,40 @@ class _Quiet(NamedTuple):
 async def check_running(scope: Scope) -> list[FleetFinding]:
     """Check the jobs that live workers have claimed."""
     reports = [json.loads(stored.value) async for stored in scope.records.scan(WORKER_PREFIX)]
-    return await _check_unsaved(scope, reports) + await _check_slow(scope, reports)
+    checks = _check_unsaved, _check_hung, _check_slow
+    return [finding for check in checks for finding in await check(scope, reports)]
+
+
+async def _check_hung(scope: Scope, reports: list[dict[str, Any]]) -> list[FleetFinding]:
+    """Report, for each task, the oldest job that is held by code which does not stop."""
+    hung = defaultdict(list)
+    for report in reports:
+        for queue, job_id in report.get("hung", ()):
+            hung[queue].append((job_id, _place(report, job_id)))
+    subjects = await scope.subjects(hung) if hung else {}
+    return [_hung(subject, *min(hung[name]), len(hung[name])) for name, subject in subjects.items()]
+
+
+def _hung(subject: Subject, job_id: int, place: str, count: int) -> FleetFinding:
+    detail = (
+        f"job {job_id} has timed out, failed or been cancelled, but its code runs on in {place}"
+    )
+    return FleetFinding(
+        subject=subject,
+        code="job.hung",
+        text=f"{subject} has {some(count, 'hung job')}: {detail}",
+        detail=detail,
+        count=count,
+        advice="end what it waits for, or restart that process; until then it keeps its claim",
+        commands=(f"jobs --id {job_id} {subject.operand}",),
+        example_id=job_id,
+    )
+
+
+def _place(report: dict[str, Any], job_id: int) -> str:
+    place = f"process {report['pid']} on {report['host']!r}"
+    line = current_line(stacks_of(report.get("stacks", {}).get(str(job_id), ())))
+    return f"{place}, now at {frame_text(line)}" if line else place
 
 
 async def _check_unsaved(scope: Scope, reports: list[dict[str, Any]]) -> list[FleetFinding]:
@@ -86,10 +119,9 @@ async def _read_quiet(scope: Scope, reports: list[dict[str, Any]]) -> dict[str, 
         has_shared |= any(loop.get("shared_tasks") for loop in report["loops"])
         for queue, job_id, _, started_at in report["jobs"]:
             progress = report["progress"].get(str(job_id), 0)
-            if scope.is_old(started_at + progress + PROGRESS_LAG_S):
-                place = f"process {report['pid']} on {report['host']!r}"
-                if line := current_line(stacks_of(report.get("stacks", {}).get(str(job_id), ()))):
-                    place += f", now at {frame_text(line)}"
+            is_hung = [queue, job_id] in report.get("hung", ())
+            if scope.is_old(started_at + progress + PROGRESS_LAG_S) and not is_hung:
+                place = _place(report, job_id)
                 jobs.append(_Quiet(started_at + progress, job_id, queue, started_at, place))
     started = await read_started(scope.records) if jobs and has_shared else {}
     found = defaultdict(list)

@@ -31,11 +31,10 @@ class ThreadLimit:
         self._waiting: dict[object, deque[Future[None]]] = {}
 
     @contextlib.asynccontextmanager
-    async def hold(self, job: object, run: object) -> AsyncGenerator[object]:
+    async def hold(self, job: object, run: object) -> AsyncGenerator[None]:
         """Wait until `job` may use another thread, and count that until the block ends.
 
-        `run` is the worker's record of that job, by which the pool knows it. The block gets the
-        reservation, for `unreserve`.
+        `run` is the worker's record of that job, by which the pool knows it.
         """
         granted: Future[None] = Future()
         with self._lock:
@@ -46,16 +45,12 @@ class ThreadLimit:
                 await asyncio.wrap_future(granted)
             if self.pool is not None:
                 await self.pool.reserve(granted, run)
-            yield granted
+            yield
         finally:
-            self.unreserve(granted)
+            if self.pool is not None:  # The pool itself counts the thread of an abandoned call.
+                self.pool.holders.pop(granted, None)
             if not granted.cancel():
                 self._change(job, -1)
-
-    def unreserve(self, reservation: object) -> None:
-        """End a step's reservation in the pool, which itself counts a cancelled call's thread."""
-        if self.pool is not None:
-            self.pool.holders.pop(reservation, None)
 
     def abandon(self, returned: Future[None]) -> None:
         """Count a thread that its job no longer waits for, until it has returned."""

@@ -58,7 +58,9 @@ class Dispatcher:
         self._stuck: tuple[float, float] | None = None
         """When jobs first and last found only threads that may never become free."""
         self._will_fill = self._is_claiming = self.stopping = False
-        self.attempts = Attempts(store, slots, completer, activity, self.slot_freed, fail)
+        self.attempts = Attempts(
+            store, slots, completer, activity, self.slot_freed, fail, heartbeat.ring
+        )
         self.budget = JobBudget()
         self.seat: Seat | None = None
         self.context = contextvars.Context()

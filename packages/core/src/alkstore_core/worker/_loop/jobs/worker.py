@@ -44,12 +44,12 @@ class Worker(Loop):
     its `JobHandle`, the worker saves no outcome.
 
     After `timeout` seconds, an async handler is cancelled and its job retried, even if it then
-    returns normally. A plain function cannot be cancelled: its heartbeats stop, and the job is
-    retried when it returns or when its claim expires, which also frees its slot.
+    returns normally. A plain function cannot be cancelled: its job keeps its claim, and succeeds if
+    the function returns.
 
     Heartbeats extend the claims of running jobs. An async handler that loses its claim is cancelled
-    with `ClaimLost` before another worker can claim the job, unless the process is frozen or its
-    event loop is blocked. Jobs whose worker has crashed repeatedly run one at a time, so that
+    with `ClaimLost` before another worker can claim the job, unless the process is frozen.
+    Jobs whose worker has crashed repeatedly run one at a time, so that
     another crash does not cost other jobs an attempt. The worker claims nothing while its queue is
     paused.
 
@@ -58,7 +58,8 @@ class Worker(Loop):
 
     On shutdown, running handlers get `grace` seconds. Async handlers are then cancelled and their
     jobs released. The job of a plain function, or of a handler that ignores cancellation for 5 s,
-    runs again when its claim expires. In both cases, the interrupted attempt is not counted.
+    keeps its claim until that code has stopped. The interrupted attempt is not counted, unless the
+    job has `max_attempts=1`: such a job starts only once.
 
     Raises:
         TypeError: The handler's signature is not supported, or an option has the wrong type.

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import Factory, define
 
 from alkstore_core._attempts.exceptions import Held, Parked, Postponed, Snooze, Unhandled
+from alkstore_core._attempts.groups import decisive
 from alkstore_core._attempts.outcomes import Outcome, Setback, failure_of
 from alkstore_core._state.statistics.failures import (
     KEEP_S,
@@ -67,8 +68,13 @@ class Activity:
     """The tracebacks for the reporter to write, or `None` if the engine cannot store them."""
 
     def running(self) -> list[Job]:
-        """Return the jobs whose handlers have not ended."""
-        return [run.job for run in self.runs if not run.finished]
+        """Return the jobs whose code has not ended."""
+        return [run.job for run in self.runs if run.task is not None]
+
+    def hung(self) -> list[tuple[str, int]]:
+        """Return the queue and id of each job that is held by code which does not stop."""
+        now = self.monotonic()
+        return sorted((run.job.queue, run.job.id) for run in self.runs if run.is_hung(now))
 
     def progress(self) -> dict[int, int]:
         """Return, by job id, the seconds from a running job's start to its last progress."""
@@ -189,7 +195,7 @@ class Activity:
             # Do not report a death if the handler called `JobHandle.fail`, which is deliberate.
             if decision.outcome is Outcome.DEAD and not has_expired:
                 self.setbacks.died(job.queue, setback, self.monotonic())
-        elif decision.requested and _is_snooze(error):
+        elif decision.requested and _is_snooze(error := decisive(error)):
             kind: Any = "postponed" if issubclass(type(error), Postponed) else "snoozed"
             self.setbacks.snoozed(job, Setback(kind, delay=decision.delay), self.monotonic())
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._attempts.decision import describe
 from alkstore_core._attempts.exceptions import Retry
+from alkstore_core._attempts.groups import decisive
 from alkstore_core._process.timers import Alarm
 from alkstore_core._state.consumers import ADVANCE_S, ConsumerFailure, Report
 from alkstore_core._store.records import OptionalRecords
@@ -59,6 +60,8 @@ class Reporter:
         self._pause: Pause | None = None
         self._is_stopped = False
         self._failure: ConsumerFailure | None = None
+        self._is_running = False
+        """Whether code of the failed attempt was still running when the failure was noted."""
         self._started_at: int | None = None
         self._advanced_at: int | None = None
         self._advanced_monotonic: float | None = None
@@ -68,6 +71,7 @@ class Reporter:
     def start_from(self, last: Report | None, now: int) -> None:
         """Take over the failure and the progress from the last stored report."""
         self._failure = last.failure if last else None
+        self._is_running = bool(last and last.is_running)
         self._advanced_at = last.advanced_at if last else None
         self._advanced_monotonic, self._skew = None, now - self._store.mark()
         self._pause, self._is_stopped, self._started_at = None, False, now
@@ -77,6 +81,11 @@ class Reporter:
     def blocked_at(self) -> int | None:
         """The offset of the event that has failed, if any."""
         return None if self._failure is None else self._failure.offset
+
+    def hung_attempts(self, offset: int) -> int:
+        """Return an event's failed attempts, if the last one has ended only with its process."""
+        failure = self._failure
+        return failure.attempts if failure and failure.offset == offset and self._is_running else 0
 
     def paused(self, pause: Pause) -> None:
         """Confirm a pause. No call may be running, and the offset must no longer change."""
@@ -97,17 +106,23 @@ class Reporter:
         if self._due is None:
             self._write_in(ADVANCE_S)
 
-    def failed(self, offset: int, error: BaseException) -> ConsumerFailure:
-        """Note a failed attempt, and return the event's failure so far."""
+    def failed(
+        self, offset: int, error: BaseException, *, is_running: bool = False, is_new: bool = True
+    ) -> ConsumerFailure:
+        """Note a failed attempt, and return the event's failure so far.
+
+        Without `is_new`, the attempt has been noted before, while it was running.
+        """
+        self._is_running = is_running
         last = self._failure if self._failure and self._failure.offset == offset else None
         described = describe(error)
         self._failure = ConsumerFailure(
             offset=offset,
-            attempts=last.attempts + 1 if last else 1,
+            attempts=last.attempts + is_new if last else 1,
             since=last.since if last else self._time_of(self._store.mark()),
             error=described.error,
             traceback=described.traceback,
-            is_retry=isinstance(error, Retry),
+            is_retry=isinstance(decisive(error), Retry),
         )
         self._write_in(0)
         return self._failure
@@ -167,6 +182,7 @@ class Reporter:
                 failure=self._failure,
                 pause=self._pause.id if self._pause else None,
                 own_offset=self._own_saves.offset if self._failure else None,
+                is_running=self._is_running if self._failure else None,
             )
             is_written = False
             try:

@@ -9,7 +9,7 @@ import types
 import weakref
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._attempts.exceptions import Retry, Snooze
+from alkstore_core._attempts.groups import decisive, is_wait
 from alkstore_core.worker._tasks.workflows.engine.forks.branches import State
 from alkstore_core.worker._tasks.workflows.engine.forks.calls import is_plain
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure, has_acted
@@ -49,9 +49,9 @@ class ForkBranchFunction:
             branch.value = None if is_skipped else await self._call()
         except AlreadyEnded:
             is_skipped = True  # A deploy has put its work into a step.
-        except (Retry, Snooze):
-            raise
-        except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
+        except Exception as error:  # The fork raises or returns it.
+            if is_wait(decisive(error)):
+                raise
             if not branch.is_stopped:
                 check_failure(branch, error, is_early=_is_early(branch, error))
             branch.error = error

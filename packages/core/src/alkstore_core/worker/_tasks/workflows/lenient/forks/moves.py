@@ -117,5 +117,5 @@ async def undo_forks(point: Checkpoint) -> None:
         workflow.deferred.pop(key, None)
         workflow.times.pop(key, None)
     if obsolete:
-        point.check_claim()
+        await point.check_claim()
         await point.discard(obsolete)

@@ -27,7 +27,7 @@ def may_be_undone(task: Definition, job: Job) -> bool:
     return task.is_workflow or layout.parent_of(job) is not None
 
 
-class Strays:
+class ClaimLeases:
     """Deletes the leases of one worker's deleted jobs, once their attempts have ended."""
 
     def __init__(self, records: Records) -> None:
@@ -42,7 +42,10 @@ class Strays:
 
     async def run(self) -> None:
         """Delete leases until cancelled."""
-        outages, text = self._records.runtime.outages, "cannot report running threads, retrying: %s"
+        outages, text = (
+            self._records.runtime.outages,
+            "cannot report that a deleted job has stopped, retrying: %s",
+        )
         retrier = Retrier(OutageLog(outages, _log, event("tasks.refused"), text))
         while True:
             await self._alarm.wait()
