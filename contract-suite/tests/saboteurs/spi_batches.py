@@ -241,6 +241,7 @@ _PATCHES = {
     "spi.claimed_refs": result("claimed_refs", lambda refs: refs[1:]),
     "spi.claimed_refs_at_scale": result("claimed_refs", lambda refs: refs[:999]),
     "spi.list_claims": result("list_claims", lambda claims: claims[1:]),
+    "spi.preview_jobs": result("preview_jobs", lambda jobs: jobs[1:]),
     "spi.ended_refs": result("ended_refs", lambda refs: set(sorted(refs)[1:])),
     "spi.locate_jobs": result("locate_jobs", lambda jobs: [evolve(j, headers={}) for j in jobs]),
     "spi.promote_many": arguments(

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import direct
+from alkstore_core import JobState
 
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
@@ -55,6 +56,25 @@ async def list_claims(case: Case) -> None:
     wanted = [(job.id, job.worker_id, job.run_at, job.claim_expires_at) for job in jobs]
     expect_equal(sorted(await on.session.list_claims(on.name)), wanted, "claims")
     expect_equal(await on.session.list_claims(on.other), [], "another queue")
+
+
+@_prop("spi.preview_jobs")
+async def preview_jobs(case: Case) -> None:
+    """`preview_job` and `preview_jobs` return small jobs exactly as the other reads do."""
+    on = await direct(case)
+    await on.dead()
+    await on.running()
+    await on.insert(2)
+    session, dead = on.session, await on.session.list_dead(on.name, 9, 0)
+    expect_equal(await session.preview_jobs(on.name, JobState.DEAD, 9, 0), dead, "dead jobs")
+    live = await session.list_jobs(on.name, None, 9, 0)
+    for state in (None, JobState.PENDING, JobState.PROCESSING):
+        for page in ((9, 0), (1, live[1].id)):
+            wanted = await session.list_jobs(on.name, state, *page)
+            expect_equal(await session.preview_jobs(on.name, state, *page), wanted, "live jobs")
+    for job in (*dead, *live):
+        expect_equal(await session.preview_job(on.name, job.id), job, "one job")
+        expect_equal(await session.preview_job(on.other, job.id), None, "another queue's job")
 
 
 @_prop("spi.count_ready")

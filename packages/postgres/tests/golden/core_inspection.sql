@@ -86,6 +86,74 @@ FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
  LIMIT $3::BIGINT OFFSET 0)) ORDER BY alkstore.__alkstore_jobs.id + 0;
 
+-- PREVIEW_JOB
+SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = $1::BIGINT AND alkstore.__alkstore_jobs.queue = $2::VARCHAR UNION ALL SELECT alkstore.__alkstore_dead_jobs.id, alkstore.__alkstore_dead_jobs.queue, CASE WHEN (length(alkstore.__alkstore_dead_jobs.payload) <= 16777216) THEN alkstore.__alkstore_dead_jobs.payload END AS payload, alkstore.__alkstore_dead_jobs.headers, alkstore.__alkstore_dead_jobs.state, alkstore.__alkstore_dead_jobs.priority, alkstore.__alkstore_dead_jobs.run_at, alkstore.__alkstore_dead_jobs.created_at, alkstore.__alkstore_dead_jobs.expires_at, alkstore.__alkstore_dead_jobs.attempts, alkstore.__alkstore_dead_jobs.max_attempts, alkstore.__alkstore_dead_jobs.visibility_timeout_s, alkstore.__alkstore_dead_jobs.backoff_base_s, alkstore.__alkstore_dead_jobs.dead_letter_retention_s, alkstore.__alkstore_dead_jobs.worker_id, alkstore.__alkstore_dead_jobs.claimed_at, alkstore.__alkstore_dead_jobs.claim_expires_at, alkstore.__alkstore_dead_jobs.last_error, alkstore.__alkstore_dead_jobs.died_at
+FROM alkstore.__alkstore_dead_jobs
+WHERE alkstore.__alkstore_dead_jobs.id = $1::BIGINT AND alkstore.__alkstore_dead_jobs.queue = $2::VARCHAR;
+
+-- PREVIEW_NEARBY_JOBS
+SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
+FROM alkstore.__alkstore_jobs
+WHERE (alkstore.__alkstore_jobs.queue || '') = $1::VARCHAR AND alkstore.__alkstore_jobs.id > $2::BIGINT AND alkstore.__alkstore_jobs.id < (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id > $2::BIGINT ORDER BY alkstore.__alkstore_jobs.id
+ LIMIT 1 OFFSET 0) + $3::BIGINT ORDER BY alkstore.__alkstore_jobs.id
+ LIMIT $4::BIGINT OFFSET 0;
+
+-- PREVIEW_NEARBY_PENDING
+SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
+FROM alkstore.__alkstore_jobs
+WHERE (alkstore.__alkstore_jobs.queue || '') = $1::VARCHAR AND alkstore.__alkstore_jobs.id > $2::BIGINT AND alkstore.__alkstore_jobs.id < (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id > $2::BIGINT ORDER BY alkstore.__alkstore_jobs.id
+ LIMIT 1 OFFSET 0) + $3::BIGINT AND alkstore.__alkstore_jobs.state != 'processing' ORDER BY alkstore.__alkstore_jobs.id
+ LIMIT $4::BIGINT OFFSET 0;
+
+-- PREVIEW_JOBS
+SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT found.id
+FROM (SELECT alkstore.__alkstore_jobs.id + 0 AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'expired' AND alkstore.__alkstore_jobs.expires_at IS NOT NULL AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
+ LIMIT $3::BIGINT OFFSET 0)) ORDER BY alkstore.__alkstore_jobs.id + 0;
+
+-- PREVIEW_PENDING
+SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT found.id
+FROM (SELECT alkstore.__alkstore_jobs.id + 0 AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'expired' AND alkstore.__alkstore_jobs.expires_at IS NOT NULL AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
+ LIMIT $3::BIGINT OFFSET 0)) ORDER BY alkstore.__alkstore_jobs.id + 0;
+
+-- PREVIEW_PROCESSING
+SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT found.id
+FROM (SELECT alkstore.__alkstore_jobs.id + 0 AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
+ LIMIT $3::BIGINT OFFSET 0)) ORDER BY alkstore.__alkstore_jobs.id + 0;
+
+-- PREVIEW_DEAD
+SELECT alkstore.__alkstore_dead_jobs.id, alkstore.__alkstore_dead_jobs.queue, CASE WHEN (length(alkstore.__alkstore_dead_jobs.payload) <= 16777216) THEN alkstore.__alkstore_dead_jobs.payload END AS payload, alkstore.__alkstore_dead_jobs.headers, alkstore.__alkstore_dead_jobs.state, alkstore.__alkstore_dead_jobs.priority, alkstore.__alkstore_dead_jobs.run_at, alkstore.__alkstore_dead_jobs.created_at, alkstore.__alkstore_dead_jobs.expires_at, alkstore.__alkstore_dead_jobs.attempts, alkstore.__alkstore_dead_jobs.max_attempts, alkstore.__alkstore_dead_jobs.visibility_timeout_s, alkstore.__alkstore_dead_jobs.backoff_base_s, alkstore.__alkstore_dead_jobs.dead_letter_retention_s, alkstore.__alkstore_dead_jobs.worker_id, alkstore.__alkstore_dead_jobs.claimed_at, alkstore.__alkstore_dead_jobs.claim_expires_at, alkstore.__alkstore_dead_jobs.last_error, alkstore.__alkstore_dead_jobs.died_at
+FROM alkstore.__alkstore_dead_jobs
+WHERE (alkstore.__alkstore_dead_jobs.queue = ANY (ARRAY[$1::VARCHAR])) AND alkstore.__alkstore_dead_jobs.id > $2::BIGINT ORDER BY (alkstore.__alkstore_dead_jobs.queue), alkstore.__alkstore_dead_jobs.id
+ LIMIT $3::BIGINT OFFSET 0;
+
 -- CLAIMS
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.claim_expires_at
 FROM alkstore.__alkstore_jobs

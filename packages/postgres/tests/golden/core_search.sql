@@ -102,16 +102,16 @@ WHERE alkstore.__alkstore_dead_jobs.id = ANY (ARRAY(SELECT (ids.value #>> '{}'):
 FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ids));
 
 -- SAMPLES
-SELECT (queues.value #>> '{}') AS value_1, coalesce((SELECT alkstore.__alkstore_jobs.payload
+SELECT (queues.value #>> '{}') AS value_1, coalesce((SELECT CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.queue = (queues.value #>> '{}') AND alkstore.__alkstore_jobs.state = 'ready' ORDER BY alkstore.__alkstore_jobs.priority DESC
- LIMIT 1 OFFSET 0), (SELECT alkstore.__alkstore_jobs.payload
+ LIMIT 1 OFFSET 0), (SELECT CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.queue = (queues.value #>> '{}') AND alkstore.__alkstore_jobs.state = 'delayed' ORDER BY alkstore.__alkstore_jobs.run_at
- LIMIT 1 OFFSET 0), (SELECT alkstore.__alkstore_jobs.payload
+ LIMIT 1 OFFSET 0), (SELECT CASE WHEN (length(alkstore.__alkstore_jobs.payload) <= 16777216) THEN alkstore.__alkstore_jobs.payload END AS payload
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.queue = (queues.value #>> '{}') AND alkstore.__alkstore_jobs.state = 'processing' ORDER BY alkstore.__alkstore_jobs.claim_expires_at
- LIMIT 1 OFFSET 0), (SELECT alkstore.__alkstore_dead_jobs.payload
+ LIMIT 1 OFFSET 0), (SELECT CASE WHEN (length(alkstore.__alkstore_dead_jobs.payload) <= 16777216) THEN alkstore.__alkstore_dead_jobs.payload END AS payload
 FROM alkstore.__alkstore_dead_jobs
 WHERE (alkstore.__alkstore_dead_jobs.queue = ANY (ARRAY[(queues.value #>> '{}')])) ORDER BY (alkstore.__alkstore_dead_jobs.queue), alkstore.__alkstore_dead_jobs.id
  LIMIT 1 OFFSET 0)) AS coalesce_1

@@ -115,15 +115,15 @@ class Activity:
         return job
 
     async def jobs(self, source: JobSource, state: str | None, limit: int, after: int) -> list[Job]:
-        """Like `JobSource.jobs`."""
+        """Like `JobSource.jobs`, but with large payloads left empty."""
+        page = await previews(source, state, limit, after)
         if state == "dead" and self._records and source.name in self._raised:
-            dead = await source.dead_jobs(limit, after)
-            dead += await raised_jobs(self._records.store, source.name, limit, after)
+            dead = page + await raised_jobs(self._records.store, source.name, limit, after)
             return sorted(dead, key=lambda job: job.id)[:limit]
         if state == "dead" or self.now is None:
-            return await source.jobs(state, limit, after)
+            return page
         running, waiting = await self._claimed(source)
-        found = {job.id: self.actual(job) for job in await source.jobs(state, limit, after)}
+        found = {job.id: self.actual(job) for job in page}
         found = {id_: job for id_, job in found.items() if state in {None, job.state}}
         ids = found.keys() | (waiting if state == "pending" else running)
         return [
@@ -158,7 +158,7 @@ class Activity:
         running = {id_: True for id_, job in self.started.items() if job.queue == source.name}
         waiting = {}
         if self._records and (
-            running or any(envelope(job.payload) for job in await source.jobs("processing", 1))
+            running or any(envelope(job.payload) for job in await previews(source, "processing", 1))
         ):
             for id_, worker, due, until in await self._records.reader().list_claims(source.name):
                 is_valid = until >= (self.now or 0)
@@ -169,9 +169,27 @@ class Activity:
         return running, waiting
 
 
-async def actual_job(store: Store, source: JobSource, job_id: int) -> Job | None:
-    """Like `JobSource.get_job`, with the corrections of `Activity`."""
-    job = await source.get_job(job_id)
+async def previews(source: JobSource, state: str | None, limit: int, after: int = 0) -> list[Job]:
+    """Like `JobSource.jobs`, but with large payloads left empty."""
+    session = source._runtime.session()  # noqa: SLF001 - internal to core.
+    wanted = None if state is None else JobState(state)
+    return await session.preview_jobs(source.name, wanted, limit, after) if limit > 0 else []
+
+
+async def to_remove(store: Store, queue: str, job_id: int) -> Job | None:
+    """Read a job to cancel or delete. Leave a large payload empty, unless it may be a message."""
+    records = OptionalRecords(store)
+    job = await records.preview(queue, job_id)
+    if job and not (job.payload or ref_of(job)) and await read_parameters(store):
+        return await records.reader().get_job(queue, job_id)
+    return job
+
+
+async def actual_job(
+    store: Store, source: JobSource, job_id: int, *, brief: bool = False
+) -> Job | None:
+    """Like `JobSource.get_job`, or `to_remove` if `brief`, with the corrections of `Activity`."""
+    job = await (to_remove(store, source.name, job_id) if brief else source.get_job(job_id))
     if job and not (job.state is JobState.PROCESSING and envelope(job.payload)):
         return job
     activity = await Activity.read(store, only=job_id)
@@ -179,16 +197,20 @@ async def actual_job(store: Store, source: JobSource, job_id: int) -> Job | None
     return activity.actual(job) if job and job.queue == source.name else None
 
 
-async def dead_job(store: Store, source: JobSource, job_id: int, kept: str | None) -> Job | None:
+async def dead_job(
+    store: Store, source: JobSource, job_id: int, kept: str | None, *, brief: bool = False
+) -> Job | None:
     """Return the dead job or kept failure with this id, or raise `InvalidArgument` for several.
 
     `kept` is the ref of a kept failure, empty for a dead job, or `None` if only the id is known.
+    With `brief`, read the job as `to_remove` does.
     """
     jobs = [] if kept == "" else await raised_with_id(store, source.name, job_id)
     if kept:
         jobs = [job for job in jobs if ref_of(job) == kept]
-    elif (job := await source.get_job(job_id)) and job.state is JobState.DEAD:
-        jobs.append(job)
+    else:
+        job = await (to_remove(store, source.name, job_id) if brief else source.get_job(job_id))
+        jobs += [job] if job and job.state is JobState.DEAD else []
     if len(jobs) > 1:
         raise InvalidArgument(
             f"{len(jobs)} dead jobs have the number {job_id}, because this store is a copy; "

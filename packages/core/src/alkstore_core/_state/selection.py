@@ -99,7 +99,7 @@ class Selection:
     async def locate(self, job_id: int) -> JobSource:
         """Return the selected queue that holds the job, or the first queue if none does."""
         for source in self.sources[1:]:
-            if await source.get_job(job_id) is not None:
+            if await Records(self.store).preview(source.name, job_id) is not None:
                 return source
         return self.sources[0]
 
@@ -112,7 +112,7 @@ class Selection:
         return await redrive_job(Records(self.store), await self.locate(job_id), job_id, kept)
 
     async def jobs(self, state: str | None, limit: int, after_id: int) -> list[Job]:
-        """List jobs in id order."""
+        """List jobs in id order. Large payloads are left empty."""
         page: list[Job] = []
         activity = await Activity.read(self.store)
         for source in self.sources:

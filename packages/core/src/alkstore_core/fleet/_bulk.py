@@ -110,7 +110,9 @@ class Plan:
             return cls(fleet, action, ())
         records, targets = fleet._records, dict[str | int, Target]()  # noqa: SLF001
         task = wanted.task and str(wanted.task)  # As a `ShortName`, it could match several tasks.
-        search = Search(records, evolve(wanted, task=task, state=states), timeout, picks)
+        brief = action in {"cancel", "delete_dead"}
+        narrowed = evolve(wanted, task=task, state=states)
+        search = Search(records, narrowed, timeout, picks, brief=brief)
         dead_ends = parents = unread = 0
         async for page in candidates(search, action, bound):
             chosen, jobs = list(page), [job for job in page.values() if job]

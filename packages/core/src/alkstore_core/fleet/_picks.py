@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, NamedTuple
 
-from alkstore_core._state.celery_messages import Activity
+from alkstore_core._state.celery_messages import Activity, to_remove
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import stored_ref
@@ -45,14 +45,20 @@ class Pick(NamedTuple):
         return cls(int(found[1]), found[3] and stored_ref(found[3]), found[2] or "")
 
 
-async def load_picks(store: Store, picks: Iterable[Pick]) -> AsyncIterator[Job | FinishedJob]:
-    """Yield the jobs that still exist, highest id first."""
+async def load_picks(
+    store: Store, picks: Iterable[Pick], *, brief: bool = False
+) -> AsyncIterator[Job | FinishedJob]:
+    """Yield the jobs that still exist, highest id first. `brief` reads them as `to_remove` does."""
     records, activity = OptionalRecords(store), await Activity.read(store)
     for id_, ref, queue in sorted(set(picks), key=lambda pick: -pick.id):
-        if ref:
-            job = await records.find_job(ref)
+        if brief:
+            located = await records.locate_job(ref) if ref else None
+            job = await to_remove(store, located.queue if located else queue, id_)
+            job = job if job and (not ref or ref_of(job) == ref) else None
         else:
-            job = await records.reader().get_job(queue, id_) or activity.started.get(id_)
+            job = await (records.find_job(ref) if ref else records.reader().get_job(queue, id_))
+        if not (job or ref):
+            job = activity.started.get(id_)
         if job and job.id == id_:
             yield activity.actual(job)
         elif ref:

@@ -116,7 +116,8 @@ class Found(NamedTuple):
 class Search:
     """One pass over the jobs that match a filter. It holds no snapshot between its steps.
 
-    With `picks`, it examines only those jobs, and has no cursor or timeout.
+    With `picks`, it examines only those jobs, and has no cursor or timeout. `brief` then leaves
+    their large payloads empty.
     """
 
     def __init__(
@@ -127,7 +128,9 @@ class Search:
         picks: Sequence[Pick] | None = None,
         *,
         with_kept: bool = True,
+        brief: bool = False,
     ) -> None:
+        self._brief = brief
         if timeout is not None and not (type(timeout) in {int, float} and timeout >= 0):
             raise InvalidArgument(f"timeout must be seconds or None, not {quoted(timeout)}")
         self._records, self._wanted, self._timeout = records, wanted, timeout
@@ -234,7 +237,7 @@ class Search:
     async def _named(self) -> AsyncGenerator[Job | FinishedJob]:
         """Yield the picked jobs, or else the one with the filter's ref."""
         if self._picks is not None:
-            async for row in load_picks(self._records.store, self._picks):
+            async for row in load_picks(self._records.store, self._picks, brief=self._brief):
                 yield row
             return
         job = await self._records.find_job(ref := stored_ref(self._wanted.ref or ""))

@@ -93,6 +93,8 @@ class SearchSession:
 
     if TYPE_CHECKING:
 
+        async def get_job(self, queue: str, job_id: int) -> Job | None: ...
+
         async def list_dead(self, queue: str, limit: int, after_id: int) -> list[Job]: ...
 
         async def list_jobs(
@@ -119,8 +121,23 @@ class SearchSession:
                 after = page[-1].id
         return [found[id_] for id_ in sorted(found, reverse=True) if id_ < before_id], None
 
+    async def preview_job(self, queue: str, job_id: int) -> Job | None:
+        """Like `get_job`, but a payload of over 16 MiB may be empty."""
+        return await self.get_job(queue, job_id)
+
+    async def preview_jobs(
+        self, queue: str, state: JobState | None, limit: int, after_id: int
+    ) -> list[Job]:
+        """Like `list_jobs`, or `list_dead` for `DEAD`, but a payload of over 16 MiB may be empty.
+
+        Supervisors and operators' tools use it, so that a large job cannot exhaust their memory.
+        """
+        if state is JobState.DEAD:
+            return await self.list_dead(queue, limit, after_id)
+        return await self.list_jobs(queue, state, limit, after_id)
+
     async def sample_payloads(self, queues: Sequence[str]) -> dict[str, bytes]:  # noqa: ARG002
-        """Return the payload of any one job of each queue. Omit a queue if that would be slow."""
+        """Return the payload of any one job of each queue. Omit one that is slow or too large."""
         return {}
 
     async def list_claims(self, queue: str) -> list[tuple[int, str, int, int]]:

@@ -11,6 +11,7 @@ from sqlalchemy import (
     and_,
     bindparam,
     case,
+    func,
     literal_column,
     null,
     or_,
@@ -21,6 +22,7 @@ from sqlalchemy import (
 from alkstore_core._codec import accelerated
 from alkstore_core.sql.dialect import EMPTY, NOW, Elements, by_dialect, unindexed
 from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, jobs
+from alkstore_core.support.sizes import LARGE_PAYLOAD_BYTES
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -87,6 +89,13 @@ def without_payload(table: Table) -> Select[Any]:
     empty = by_dialect(EMPTY, sqlite=literal_column("x''")).label("payload")
     columns = (empty if column is jobs.c.payload else table.c[column.name] for column in jobs.c)
     return select(*columns, table.c.get("died_at", job_columns[-1]))
+
+
+def previewing(rows: Select[Any]) -> Select[Any]:
+    """Make a query of jobs return null for each large payload, without reading it."""
+    payload, largest = rows.selected_columns.payload, str(LARGE_PAYLOAD_BYTES)
+    small = case((func.length(payload) <= literal_column(largest), payload)).label("payload")
+    return rows.with_only_columns(*(small if c is payload else c for c in rows.selected_columns))
 
 
 def lowest(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> Select[Any]:

@@ -166,8 +166,8 @@ def _headers(text: Any, what: str, key: object) -> dict[str, str] | None:
 
 
 def _bytes(payload: Any) -> bytes:
-    """Convert a payload that was inserted by hand as text or a number."""
-    return str(payload).encode(errors="surrogateescape")
+    """Convert a payload that was left unread, or inserted by hand as text or a number."""
+    return b"" if payload is None else str(payload).encode(errors="surrogateescape")
 
 
 def _number(value: Any) -> int:

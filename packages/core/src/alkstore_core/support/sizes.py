@@ -12,6 +12,9 @@ T = TypeVar("T")
 BATCH_BYTES: Final = 16 * 1024 * 1024
 """Payload bytes that one transaction deletes or moves, unless a single row is larger."""
 
+LARGE_PAYLOAD_BYTES: Final = 16 * 1024 * 1024
+"""A larger payload might not fit in memory, so it is read only when it is needed."""
+
 RECORD_BATCH_BYTES: Final = 4 * 1024 * 1024
 """The maximum bytes of records per read or delete statement, unless a single record is larger."""
 

@@ -19,13 +19,13 @@ FROM json_each(:ids) AS ids);
 -- PAST_EXPIRY
 SELECT __alkstore_jobs.id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.queue = :queue AND __alkstore_jobs.state IN ('delayed', 'expired', 'processing', 'ready') AND __alkstore_jobs.expires_at <= :now
+WHERE __alkstore_jobs.queue = :queue AND __alkstore_jobs.state IN ('delayed', 'expired', 'processing', 'ready') AND __alkstore_jobs.expires_at <= :now AND length(__alkstore_jobs.payload) <= :writable
  LIMIT :limit OFFSET 0;
 
 -- UNCLAIMED_PAST_EXPIRY
 SELECT __alkstore_jobs.id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.queue = :queue AND __alkstore_jobs.state IN ('delayed', 'expired', 'processing', 'ready') AND __alkstore_jobs.expires_at <= :now AND (__alkstore_jobs.state != 'processing' OR __alkstore_jobs.claim_expires_at < :now)
+WHERE __alkstore_jobs.queue = :queue AND __alkstore_jobs.state IN ('delayed', 'expired', 'processing', 'ready') AND __alkstore_jobs.expires_at <= :now AND length(__alkstore_jobs.payload) <= :writable AND (__alkstore_jobs.state != 'processing' OR __alkstore_jobs.claim_expires_at < :now)
  LIMIT :limit OFFSET 0;
 
 -- PURGE_RETIRED

@@ -86,6 +86,74 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
  LIMIT :limit OFFSET 0) ORDER BY __alkstore_jobs.id + 0;
 
+-- PREVIEW_JOB
+SELECT __alkstore_jobs.id, __alkstore_jobs.queue, CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id = :id AND __alkstore_jobs.queue = :queue UNION ALL SELECT __alkstore_dead_jobs.id, __alkstore_dead_jobs.queue, CASE WHEN (length(__alkstore_dead_jobs.payload) <= 16777216) THEN __alkstore_dead_jobs.payload END AS payload, __alkstore_dead_jobs.headers, __alkstore_dead_jobs.state, __alkstore_dead_jobs.priority, __alkstore_dead_jobs.run_at, __alkstore_dead_jobs.created_at, __alkstore_dead_jobs.expires_at, __alkstore_dead_jobs.attempts, __alkstore_dead_jobs.max_attempts, __alkstore_dead_jobs.visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s, __alkstore_dead_jobs.worker_id, __alkstore_dead_jobs.claimed_at, __alkstore_dead_jobs.claim_expires_at, __alkstore_dead_jobs.last_error, __alkstore_dead_jobs.died_at
+FROM __alkstore_dead_jobs
+WHERE __alkstore_dead_jobs.id = :id AND __alkstore_dead_jobs.queue = :queue;
+
+-- PREVIEW_NEARBY_JOBS
+SELECT __alkstore_jobs.id, __alkstore_jobs.queue, CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
+FROM __alkstore_jobs
+WHERE +__alkstore_jobs.queue = :queue AND __alkstore_jobs.id > :after_id AND __alkstore_jobs.id < (SELECT __alkstore_jobs.id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id > :after_id ORDER BY __alkstore_jobs.id
+ LIMIT 1 OFFSET 0) + :span ORDER BY __alkstore_jobs.id
+ LIMIT :limit OFFSET 0;
+
+-- PREVIEW_NEARBY_PENDING
+SELECT __alkstore_jobs.id, __alkstore_jobs.queue, CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
+FROM __alkstore_jobs
+WHERE +__alkstore_jobs.queue = :queue AND __alkstore_jobs.id > :after_id AND __alkstore_jobs.id < (SELECT __alkstore_jobs.id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id > :after_id ORDER BY __alkstore_jobs.id
+ LIMIT 1 OFFSET 0) + :span AND __alkstore_jobs.state != 'processing' ORDER BY __alkstore_jobs.id
+ LIMIT :limit OFFSET 0;
+
+-- PREVIEW_JOBS
+SELECT __alkstore_jobs.id, __alkstore_jobs.queue, CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id IN (SELECT found.id
+FROM (SELECT __alkstore_jobs.id + 0 AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'ready' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'delayed' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'expired' AND __alkstore_jobs.expires_at IS NOT NULL AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
+ LIMIT :limit OFFSET 0) ORDER BY __alkstore_jobs.id + 0;
+
+-- PREVIEW_PENDING
+SELECT __alkstore_jobs.id, __alkstore_jobs.queue, CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id IN (SELECT found.id
+FROM (SELECT __alkstore_jobs.id + 0 AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'ready' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'delayed' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'expired' AND __alkstore_jobs.expires_at IS NOT NULL AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
+ LIMIT :limit OFFSET 0) ORDER BY __alkstore_jobs.id + 0;
+
+-- PREVIEW_PROCESSING
+SELECT __alkstore_jobs.id, __alkstore_jobs.queue, CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id IN (SELECT found.id
+FROM (SELECT __alkstore_jobs.id + 0 AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
+ LIMIT :limit OFFSET 0) ORDER BY __alkstore_jobs.id + 0;
+
+-- PREVIEW_DEAD
+SELECT __alkstore_dead_jobs.id, __alkstore_dead_jobs.queue, CASE WHEN (length(__alkstore_dead_jobs.payload) <= 16777216) THEN __alkstore_dead_jobs.payload END AS payload, __alkstore_dead_jobs.headers, __alkstore_dead_jobs.state, __alkstore_dead_jobs.priority, __alkstore_dead_jobs.run_at, __alkstore_dead_jobs.created_at, __alkstore_dead_jobs.expires_at, __alkstore_dead_jobs.attempts, __alkstore_dead_jobs.max_attempts, __alkstore_dead_jobs.visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s, __alkstore_dead_jobs.worker_id, __alkstore_dead_jobs.claimed_at, __alkstore_dead_jobs.claim_expires_at, __alkstore_dead_jobs.last_error, __alkstore_dead_jobs.died_at
+FROM __alkstore_dead_jobs
+WHERE (unlikely(__alkstore_dead_jobs.queue = :queue)) AND __alkstore_dead_jobs.id > :after_id ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
+ LIMIT :limit OFFSET 0;
+
 -- CLAIMS
 SELECT __alkstore_jobs.id, __alkstore_jobs.worker_id, __alkstore_jobs.run_at, __alkstore_jobs.claim_expires_at
 FROM __alkstore_jobs

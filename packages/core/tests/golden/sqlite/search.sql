@@ -82,16 +82,16 @@ WHERE __alkstore_dead_jobs.id IN (SELECT ids.value AS value_1
 FROM json_each(:ids) AS ids);
 
 -- SAMPLES
-SELECT queues.value AS value_1, coalesce((SELECT __alkstore_jobs.payload
+SELECT queues.value AS value_1, coalesce((SELECT CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.queue = queues.value AND __alkstore_jobs.state = 'ready' ORDER BY __alkstore_jobs.priority DESC
- LIMIT 1 OFFSET 0), (SELECT __alkstore_jobs.payload
+ LIMIT 1 OFFSET 0), (SELECT CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.queue = queues.value AND __alkstore_jobs.state = 'delayed' ORDER BY __alkstore_jobs.run_at
- LIMIT 1 OFFSET 0), (SELECT __alkstore_jobs.payload
+ LIMIT 1 OFFSET 0), (SELECT CASE WHEN (length(__alkstore_jobs.payload) <= 16777216) THEN __alkstore_jobs.payload END AS payload
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.queue = queues.value AND __alkstore_jobs.state = 'processing' ORDER BY __alkstore_jobs.claim_expires_at
- LIMIT 1 OFFSET 0), (SELECT __alkstore_dead_jobs.payload
+ LIMIT 1 OFFSET 0), (SELECT CASE WHEN (length(__alkstore_dead_jobs.payload) <= 16777216) THEN __alkstore_dead_jobs.payload END AS payload
 FROM __alkstore_dead_jobs
 WHERE (unlikely(__alkstore_dead_jobs.queue = queues.value)) ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
  LIMIT 1 OFFSET 0)) AS coalesce_1

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from alkstore_core._display.states import state_label
-from alkstore_core._state.celery_messages import needs_canvas_note
+from alkstore_core._state.celery_messages import actual_job, needs_canvas_note
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
 from alkstore_core._state.selection import select
 from alkstore_core._state.task_names import TaskNames
@@ -84,11 +84,11 @@ async def cancel(
         name = queue if outbox else jobs.name
         number = await job_number(store, jobs, number)
         source = await jobs.locate(number)
-        before = await jobs.get_job(number)
+        before = await actual_job(store, source, number, brief=True)
         if not (result := await cancel_job(Records(store), source, number)):
             await mention_absence(store, "outbox" if outbox else "queue", name)
             raise Refused(f"{name!r} has no pending or running job {number}")
-        after = await source.get_job(number)
+        after = await Records(store).preview(source.name, number)
     if before and needs_canvas_note("cancel", before):
         say(CANVAS_NOTES["cancel"])
     text, running = "cancelled", result == "requested"

@@ -60,6 +60,8 @@ class EscapingFormatter(logging.Formatter):
 
 def payload_line(data: bytes, most: int = 200) -> str:
     """Return the start of a payload as one escaped line, for a table."""
+    if not data:
+        return "(too large to list)"
     # A UTF-8 character has up to four bytes. Decode one character more than is shown, so that a
     # character split by the slice never appears in the result.
     text = shown_payload(data)[: 4 * most + 4].decode(errors="backslashreplace")
@@ -79,8 +81,11 @@ def payload_text(data: bytes) -> tuple[str, bool]:
 def payload_fields(data: bytes) -> dict[str, Any]:
     """Return the `payload` field for `--json`, or `payload_base64` if it cannot be printed as JSON.
 
-    Base64 is used for invalid JSON and for numbers that overflow a float, such as 1e999.
+    Base64 is used for invalid JSON and for numbers that overflow a float, such as 1e999. A listing
+    leaves out large payloads.
     """
+    if not data:
+        return {"payload_omitted": True}
     try:
         payload = decode_payload(data)
         # The JSON output nests the payload in other objects, where a very deep payload could exceed

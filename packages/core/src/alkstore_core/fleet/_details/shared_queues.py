@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import Factory, define
 
-from alkstore_core._state.celery_messages import Activity
+from alkstore_core._state.celery_messages import Activity, previews
 from alkstore_core._state.frameworks import envelope, task_and_retries
 from alkstore_core._state.raised import MOST_COUNTED, raised_pages
 from alkstore_core._state.serving import read_servers
@@ -42,7 +42,7 @@ class _Pass:
     async def __aiter__(self) -> AsyncIterator[Job]:
         source, count, size = self.source, 0, 0
         while page := await (
-            source.dead_jobs(_PAGE, self.after)
+            previews(source, "dead", _PAGE, self.after)
             if self.state == "dead"
             else self.activity.jobs(source, None, _PAGE, self.after)
         ):
@@ -111,7 +111,7 @@ async def shared_queues(records: Records, activity: Activity, stored: Collection
 
 async def tasks_of_dead(source: JobSource) -> dict[int, str]:
     """Return the task of each dead message by its id, or nothing if there are too many to read."""
-    if not any(envelope(job.payload) for job in await source.dead_jobs(1)):
+    if not any(envelope(job.payload) for job in await previews(source, "dead", 1)):
         return {}
     jobs = _Pass(Activity(), source, "dead")
     tasks = {job.id: found[0] async for job in jobs if (found := task_and_retries(job.payload))}

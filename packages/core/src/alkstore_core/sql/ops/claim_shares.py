@@ -21,14 +21,19 @@ from alkstore_core.sql.dialect import Elements
 from alkstore_core.sql.expressions import as_json, claim_order, unexpired, up_to
 from alkstore_core.sql.ops import claims
 from alkstore_core.sql.ops.dead_letters import bury_ids
+from alkstore_core.sql.ops.oversized import fits
 from alkstore_core.sql.rows import claimed_from_row
 from alkstore_core.sql.tables import READY, jobs
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Sequence
+    from collections.abc import Collection, Mapping, Sequence
+
+    from sqlalchemy import Select
+    from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.spi import Share
     from alkstore_core.sql.op import Op
+    from alkstore_core.sql.ops.oversized import Oversized
     from alkstore_core.values import Job
 
     Candidate = tuple[int, int, int, str]
@@ -37,24 +42,30 @@ if TYPE_CHECKING:
 _queues = Elements("queues")
 _in_queue = jobs.c.queue == _queues.text
 _probes = claims.probes(_in_queue)
-_first = up_to(
-    "depth",
-    select(_queues.ordinal, jobs.c.priority, jobs.c.run_at, jobs.c.id)
-    .where(jobs.c.state == READY, _in_queue, unexpired)
-    .order_by(*claim_order)
-    .correlate(_queues.table),
-).subquery("first")
-_keys = select(func.group_concat(func.json_array(*_first.c))).scalar_subquery()
 
-# Aggregate the results into one row of JSON. `sqlite3` has to reacquire the GIL for each row, and
-# there may be a thousand queues.
-CANDIDATES = select(
-    select(func.group_concat(func.json_array(_queues.ordinal, *_probes)))
-    .select_from(_queues.table)
-    .where(or_(*_probes))
-    .scalar_subquery(),
-    select(func.group_concat(_keys)).select_from(_queues.table).scalar_subquery(),
-)
+
+def _candidates(*conditions: ColumnElement[bool]) -> Select[Any]:
+    first = up_to(
+        "depth",
+        select(_queues.ordinal, jobs.c.priority, jobs.c.run_at, jobs.c.id)
+        .where(jobs.c.state == READY, _in_queue, unexpired, *conditions)
+        .order_by(*claim_order)
+        .correlate(_queues.table),
+    ).subquery("first")
+    keys = select(func.group_concat(func.json_array(*first.c))).scalar_subquery()
+    # Aggregate the results into one row of JSON. `sqlite3` has to reacquire the GIL for each row,
+    # and there may be a thousand queues.
+    return select(
+        select(func.group_concat(func.json_array(_queues.ordinal, *_probes)))
+        .select_from(_queues.table)
+        .where(or_(*_probes))
+        .scalar_subquery(),
+        select(func.group_concat(keys)).select_from(_queues.table).scalar_subquery(),
+    )
+
+
+CANDIDATES = _candidates()
+FITTING_CANDIDATES = _candidates(fits)
 
 _chosen = jobs.c.id.in_(select(Elements("ids").integer))
 READ = select(*claims.as_claimed).where(_chosen)
@@ -63,6 +74,7 @@ SIZES = select(jobs.c.id, claims.payload_size).where(_chosen)
 
 
 def claim_many(
+    oversized: Oversized,
     shares: Sequence[Share],
     worker_id: str,
     max_bytes: int | None,
@@ -73,7 +85,15 @@ def claim_many(
 
     Stop early once the payloads total `max_bytes`. With `excluded`, work as `claim_ahead`.
     """
-    found, left = yield from _find(shares, worker_id, max_bytes)
+    while True:
+        found, left = yield from _find(shares, worker_id, max_bytes, oversized.limit)
+        if not found or (last := found[-1]).payload:  # An unread payload ends a claim.
+            break
+        ((_, size),) = (yield SIZES, {"ids": as_json([last.id])}).rows
+        if not oversized.passes_over(last.queue, last.id, size):
+            break
+    if oversized.limit:
+        oversized.note(queue for share in shares for queue in share.queues)
     if excluded is not None:
         found = _within_slots(found, shares, excluded, slots)
     yield from claims.take(found, worker_id)
@@ -100,16 +120,16 @@ def _within_slots(
 
 
 def _find(
-    shares: Sequence[Share], worker_id: str, max_bytes: int | None
+    shares: Sequence[Share], worker_id: str, max_bytes: int | None, size_limit: Mapping[str, Any]
 ) -> Op[tuple[list[Job], dict[str, int]]]:
     """Read the jobs to claim. Also return the lengths of the queues that were read to the end."""
     if len(shares) == 1 and len(shares[0].queues) == 1:
         ((queue, most),) = shares[0].queues.items()
-        found = yield from claims.choose(queue, worker_id, most, max_bytes)
+        found = yield from claims.choose(queue, worker_id, most, max_bytes, size_limit)
         drained = len(found) < most and not claims.reaches(found, max_bytes)
         return found, {queue: len(found)} if drained else {}
     while True:
-        chosen, left = yield from _choose(shares)
+        chosen, left = yield from _choose(shares, size_limit)
         rows = yield from _read([job_id for _, _, job_id, _ in chosen], max_bytes)
         found = [
             claimed_from_row(rows[job_id], queue, worker_id)
@@ -121,7 +141,9 @@ def _find(
         yield from bury_ids(exhausted, claims.EXHAUSTED)
 
 
-def _choose(shares: Sequence[Share]) -> Op[tuple[list[Candidate], dict[str, int]]]:
+def _choose(
+    shares: Sequence[Share], size_limit: Mapping[str, Any]
+) -> Op[tuple[list[Candidate], dict[str, int]]]:
     """Choose the jobs to claim for each `Share`, a group of queues with one limit.
 
     Also return the number of ready jobs in each queue whose ready jobs were all read.
@@ -139,7 +161,7 @@ def _choose(shares: Sequence[Share]) -> Op[tuple[list[Candidate], dict[str, int]
             by_depth[depths[n]] += queues
         first: dict[str, list[Candidate]] = {}
         for depth, queues in by_depth.items():
-            found = yield from _first_jobs(queues, depth, needed)
+            found = yield from _first_jobs(queues, depth, needed, size_limit)
             lengths.update({queue: len(some) for queue, some in found.items() if len(some) < depth})
             first.update(found)
         needed = 0
@@ -163,14 +185,17 @@ def _choose(shares: Sequence[Share]) -> Op[tuple[list[Candidate], dict[str, int]
     return [job for chosen in best for job in chosen], lengths
 
 
-def _first_jobs(queues: Sequence[str], depth: int, needed: int) -> Op[dict[str, list[Candidate]]]:
+def _first_jobs(
+    queues: Sequence[str], depth: int, needed: int, size_limit: Mapping[str, Any]
+) -> Op[dict[str, list[Candidate]]]:
     """Return the sort keys of the first `depth` ready jobs of each queue.
 
     If `needed` is positive, first move each queue's due jobs to the ready state: at least `needed`
     of them, if it has that many.
     """
-    given = {"queues": as_json(queues), "depth": depth}
-    ((pending, keys),) = (yield CANDIDATES, given).rows
+    given = {"queues": as_json(queues), "depth": depth, **size_limit}
+    candidates = FITTING_CANDIDATES if size_limit else CANDIDATES
+    ((pending, keys),) = (yield candidates, given).rows
     if pending is not None and needed:
         unprepared = json.loads(f"[{pending}]")
         # Divide `CHUNK` among the queues, so that the write lock is held no longer than in a claim
@@ -178,7 +203,7 @@ def _first_jobs(queues: Sequence[str], depth: int, needed: int) -> Op[dict[str, 
         count = max(needed, claims.CHUNK // len(unprepared))
         for n, *flags in unprepared:
             yield from claims.prepare(queues[n], count, *flags)
-        ((_, keys),) = (yield CANDIDATES, given).rows
+        ((_, keys),) = (yield candidates, given).rows
     rows = json.loads(f"[{keys or ''}]")
     first: dict[str, list[Candidate]] = {queue: [] for queue in queues}
     for job in sorted([(-priority, run_at, id_, queues[n]) for n, priority, run_at, id_ in rows]):
@@ -191,11 +216,12 @@ def _read(ids: list[int], max_bytes: int | None) -> Op[dict[int, tuple[Any, ...]
     if not ids:
         return {}
     given = {"ids": as_json(ids)}
-    if max_bytes is not None:
-        rows = (yield READ_IF_SMALL, {**given, "share": max_bytes // len(ids)}).rows
-        if all(row[1] is not None for row in rows):
-            return {row[0]: row for row in rows}
+    if max_bytes is None:
+        return {row[0]: row for row in (yield READ, given).rows}
+    rows = (yield READ_IF_SMALL, {**given, "share": max_bytes // len(ids)}).rows
+    if not all(row[1] is not None for row in rows):
         sizes = {row[0]: row[1] for row in (yield SIZES, given).rows}
         totals = list(accumulate(sizes[job_id] for job_id in ids))
         given = {"ids": as_json(ids[: bisect_left(totals, max_bytes) + 1])}
-    return {row[0]: row for row in (yield READ, given).rows}
+        rows = (yield READ_IF_SMALL, {**given, "share": claims.largest_read(max_bytes)}).rows
+    return {row[0]: row for row in rows}

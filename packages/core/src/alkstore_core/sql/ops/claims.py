@@ -35,11 +35,13 @@ from alkstore_core.sql.expressions import (
     up_to,
 )
 from alkstore_core.sql.ops.dead_letters import bury_ids
+from alkstore_core.sql.ops.oversized import fits, report, writable
 from alkstore_core.sql.rows import claimed_from_row
 from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, jobs
+from alkstore_core.support.sizes import LARGE_PAYLOAD_BYTES
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Sequence
+    from collections.abc import Collection, Mapping, Sequence
 
     from sqlalchemy import FromClause, Select, Update
     from sqlalchemy.sql.elements import ColumnElement
@@ -79,14 +81,14 @@ PROBE = select(*probes(of_queue))
 
 
 def _change(chosen: Select[Any], **changes: ColumnElement[Any]) -> Update:
-    return update(jobs).where(jobs.c.id.in_(chosen)).values(**changes)
+    return update(jobs).where(jobs.c.id.in_(chosen), fits).values(**changes)
 
 
 SET_ASIDE = _change(up_to("chunk", job_ids(*_past_expiry)), state=EXPIRED)
 LAPSED = up_to(
     "chunk",
     select(jobs.c.id, and_(jobs.c.attempts >= jobs.c.max_attempts, unexpired).label("spent"))
-    .where(lapsed)
+    .where(lapsed, fits)
     .order_by(jobs.c.claim_expires_at),
 )
 REQUEUE_EXPIRED = (
@@ -134,6 +136,9 @@ as_claimed_if_small: list[ColumnElement[Any]] = [
 ]
 SIZES = BEST.with_only_columns(payload_size.label("size"))
 BEST_IF_SMALL = BEST.with_only_columns(*as_claimed_if_small)
+FITTING_SIZES = SIZES.where(fits)
+FITTING_IF_SMALL = BEST_IF_SMALL.where(fits)
+DUE_OVERSIZED = up_to("chunk", select(jobs.c.id, payload_size).where(of_queue, *_due, ~fits))
 CLAIM = update(jobs).where(jobs.c.id == argument("id")).values(_claimed)
 # OR FAIL is faster, because SQLite then keeps no journal to undo just this statement. That is safe:
 # after any error the driver rolls back the whole transaction.
@@ -152,16 +157,22 @@ def claim(queue: str, worker_id: str, limit: int) -> Op[list[Job]]:
     return found
 
 
-def choose(queue: str, worker_id: str, limit: int, max_bytes: int | None) -> Op[list[Job]]:
+def choose(
+    queue: str,
+    worker_id: str,
+    limit: int,
+    max_bytes: int | None,
+    size_limit: Mapping[str, Any] | None = None,
+) -> Op[list[Job]]:
     """Return the jobs that `claim` would take, as they will be after `take`.
 
-    Stop after the job that brings the payloads to `max_bytes`.
+    Stop after the job that brings the payloads to `max_bytes`. `size_limit` is `Oversized.limit`.
     """
     (flags,) = (yield PROBE, {"queue": queue}).rows
     if any(flags):
         yield from prepare(queue, max(limit, CHUNK), *flags)
     while True:
-        rows = yield from _best(queue, limit, max_bytes)
+        rows = yield from _best(queue, limit, max_bytes, size_limit)
         found = [claimed_from_row(row, queue, worker_id) for row in rows]
         exhausted = [job.id for job in found if job.attempts > job.max_attempts]
         if not exhausted:
@@ -177,13 +188,18 @@ def prepare(queue: str, count: int, due: bool, lapses: bool, expiries: bool) -> 
     If there are more than `count` claimable jobs, at least the first `count` become ready. The
     flags say whether the queue has due jobs, expired claims and expired jobs.
     """
-    chunk = {"queue": queue, "chunk": count}
+    chunk = {"queue": queue, "chunk": count, "writable": writable()}
     if expiries:
         yield SET_ASIDE, chunk
     if lapses:
         yield from _requeue_expired(chunk)
-    if due and (yield PROMOTE, chunk).count == chunk["chunk"]:
+    if not due:
+        return
+    if (promoted := (yield PROMOTE, chunk).count) == count:
         yield PROMOTE_BEST, chunk
+    elif not promoted:
+        for job_id, size in (yield DUE_OVERSIZED, chunk).rows:
+            report(queue, job_id, size)
 
 
 def take(found: Sequence[Job], worker_id: str) -> Op[None]:
@@ -201,22 +217,40 @@ def slots_left(slots: int | None, found: Sequence[Job], excluded: Collection[str
 
 def reaches(found: Sequence[Job], max_bytes: int | None) -> bool:
     """Return whether the payloads total at least `max_bytes`, which ends a claim early."""
-    return max_bytes is not None and sum([len(job.payload) for job in found]) >= max_bytes
+    return max_bytes is not None and bytes_left(found, max_bytes) <= 0
 
 
-def _best(queue: str, limit: int, max_bytes: int | None) -> Op[list[tuple[Any, ...]]]:
+def bytes_left(found: Sequence[Job], max_bytes: int) -> int:
+    """Return how many more bytes a call may take after `found`. An unread payload uses them all."""
+    unread = max_bytes if max_bytes < I64_MAX else 0
+    return max_bytes - sum([len(job.payload) or unread for job in found])
+
+
+def largest_read(max_bytes: int | None) -> int:
+    """Return the size of the largest payload that a claim reads. It leaves larger ones empty."""
+    return I64_MAX if max_bytes is None else max(max_bytes, LARGE_PAYLOAD_BYTES)
+
+
+def _best(
+    queue: str, limit: int, max_bytes: int | None, size_limit: Mapping[str, Any] | None
+) -> Op[list[tuple[Any, ...]]]:
     """Read the next `limit` ready jobs, or fewer if their payloads reach `max_bytes`.
 
     If no payload exceeds `max_bytes // limit`, one query is enough. Otherwise read the sizes first.
     """
     best = {"queue": queue, "limit": limit}
-    if max_bytes is not None and limit > 1:
-        rows = (yield BEST_IF_SMALL, {**best, "share": max_bytes // limit}).rows
+    if max_bytes is None:
+        return (yield BEST, best).rows
+    if_small, sizes = BEST_IF_SMALL, SIZES
+    if size_limit:
+        if_small, sizes, best = FITTING_IF_SMALL, FITTING_SIZES, {**best, **size_limit}
+    if limit > 1:
+        rows = (yield if_small, {**best, "share": max_bytes // limit}).rows
         if None not in map(itemgetter(1), rows):
             return rows
-        totals = list(accumulate(size for (size,) in (yield SIZES, best).rows))
+        totals = list(accumulate(size for (size,) in (yield sizes, best).rows))
         best["limit"] = min(bisect_left(totals, max_bytes) + 1, limit)
-    return (yield BEST, best).rows
+    return (yield if_small, {**best, "share": largest_read(max_bytes)}).rows
 
 
 def _requeue_expired(chunk: dict[str, Any]) -> Op[None]:

@@ -27,10 +27,12 @@ from alkstore_core.sql.expressions import (
     job_columns,
     lapsed,
     lowest,
+    previewing,
     unexpired,
     up_to,
 )
 from alkstore_core.sql.ops import dead_letters
+from alkstore_core.sql.ops.queues import live_or_dead
 from alkstore_core.sql.rows import job_from_row
 from alkstore_core.sql.tables import (
     DELAYED,
@@ -53,6 +55,8 @@ if TYPE_CHECKING:
     from alkstore_core.spi import NameKind
     from alkstore_core.sql.op import Op
     from alkstore_core.values import Job
+
+    Listings = dict[JobState | None, tuple[Select[Any], ...]]
 
 
 def selective(condition: ColumnElement[bool], bounds: ColumnElement[bool]) -> ColumnElement[bool]:
@@ -151,6 +155,28 @@ LIVE_IDS = _ids(*_pending, _processing)
 LIST_JOBS = _jobs(LIVE_IDS)
 LIST_PENDING = _jobs(_ids(*_pending))
 LIST_PROCESSING = _jobs(_ids(_processing))
+PREVIEW_JOB = union_all(*map(previewing, live_or_dead))
+PREVIEW_NEARBY_JOBS = previewing(NEARBY_JOBS)
+PREVIEW_NEARBY_PENDING = previewing(NEARBY_PENDING)
+PREVIEW_JOBS = previewing(LIST_JOBS)
+PREVIEW_PENDING = previewing(LIST_PENDING)
+PREVIEW_PROCESSING = previewing(LIST_PROCESSING)
+PREVIEW_DEAD = previewing(dead_letters.LIST_DEAD)
+
+# The statements to try for each state, until one fills the page.
+_LISTS: Listings = {
+    None: (NEARBY_JOBS, LIST_JOBS),
+    JobState.PENDING: (NEARBY_PENDING, LIST_PENDING),
+    JobState.PROCESSING: (LIST_PROCESSING,),
+    JobState.DEAD: (),
+}
+_PREVIEWS: Listings = {
+    None: (PREVIEW_NEARBY_JOBS, PREVIEW_JOBS),
+    JobState.PENDING: (PREVIEW_NEARBY_PENDING, PREVIEW_PENDING),
+    JobState.PROCESSING: (PREVIEW_PROCESSING,),
+    JobState.DEAD: (PREVIEW_DEAD,),
+}
+
 CLAIMS = select(jobs.c.id, jobs.c.worker_id, jobs.c.run_at, jobs.c.claim_expires_at).where(
     _processing, of_queue
 )
@@ -241,16 +267,26 @@ def stats(queue: str) -> Op[QueueStats]:
 
 def list_jobs(queue: str, state: JobState | None, limit: int, after_id: int) -> Op[list[Job]]:
     """Return up to `limit` live jobs with an id above `after_id`, in id order."""
-    if state is JobState.DEAD:
-        return []
-    page = {"queue": queue, "limit": limit, "after_id": after_id}
-    if state is JobState.PROCESSING:
-        rows = (yield LIST_PROCESSING, page).rows
-    else:
-        span = min(20 * limit, 100_000)
-        rows = (yield NEARBY_JOBS if state is None else NEARBY_PENDING, {**page, "span": span}).rows
-        if len(rows) < limit:
-            rows = (yield LIST_JOBS if state is None else LIST_PENDING, page).rows
+    return (yield from _page(_LISTS[state], queue, limit, after_id))
+
+
+def preview_job(queue: str, job_id: int) -> Op[Job | None]:
+    """Return a live or dead job of this queue, with its payload left empty if it is large."""
+    rows = (yield PREVIEW_JOB, {"queue": queue, "id": job_id}).rows
+    return job_from_row(rows[0]) if rows else None
+
+
+def preview_jobs(queue: str, state: JobState | None, limit: int, after_id: int) -> Op[list[Job]]:
+    """Like `list_jobs`, but also for dead jobs, and with large payloads left empty."""
+    return (yield from _page(_PREVIEWS[state], queue, limit, after_id))
+
+
+def _page(tries: Sequence[Select[Any]], queue: str, limit: int, after_id: int) -> Op[list[Job]]:
+    page = {"queue": queue, "limit": limit, "after_id": after_id, "span": min(20 * limit, 100_000)}
+    rows: Sequence[Any] = ()
+    for statement in tries:
+        if len(rows := (yield statement, page).rows) == limit:
+            break
     return [job_from_row(row) for row in rows]
 
 

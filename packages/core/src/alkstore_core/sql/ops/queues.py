@@ -136,12 +136,13 @@ def _purge(state: ColumnElement[str]) -> Delete:
 PURGE_READY = _purge(READY)
 PURGE_DELAYED = _purge(DELAYED)
 
-GET_JOB = union_all(
+live_or_dead = (
     select(*job_columns).where(jobs.c.id == argument("id"), of_queue),
     select(*(dead_jobs.c[column.name] for column in jobs.c), dead_jobs.c.died_at).where(
         dead_jobs.c.id == argument("id"), dead_jobs.c.queue == argument("queue")
     ),
 )
+GET_JOB = union_all(*live_or_dead)
 
 
 def insert_jobs(queue: str, payloads: Sequence[bytes], spec: JobSpec) -> Op[list[int]]:

@@ -89,7 +89,9 @@ class Actions(Endpoints):
         source = reading.asked_source(self._store, request.query_params)
         jobs = await source.select(self._store)
         ids = [reading.required("id", text) for text in fields.get("id", ())]
-        found = [await dead_job(self._store, await jobs.locate(n), n, None) for n in ids]
+        found = [
+            await dead_job(self._store, await jobs.locate(n), n, None, brief=True) for n in ids
+        ]
         picks = [str(Pick.of(job)) for job in found if job]
         return see_other(
             url("selection", action="delete_dead", source=source.jobs.name, pick=picks)

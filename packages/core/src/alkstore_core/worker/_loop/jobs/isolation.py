@@ -7,6 +7,9 @@ suspect. An idle process keeps the first suspect and runs it at once.
 
 The other queues pause meanwhile, but for a limited time, so that a long job cannot stall every
 queue. Two suspects never run together, however long they take.
+
+A job whose claim has left its large payload unread is a suspect too. It is most likely to crash as
+it starts, so its turn ends after `LARGE_S`. It could otherwise wait forever for another large job.
 """
 
 from __future__ import annotations
@@ -34,6 +37,9 @@ PAUSE_S: Final = 60.0
 
 This includes `DRAIN_S`.
 """
+
+LARGE_S: Final = 30.0
+"""The most seconds for which a job counts as a suspect only because of its size."""
 
 RECENT_S: Final = 60.0
 """Seconds for which a crash counts as recent, from the claim of a job that it interrupted.
@@ -110,6 +116,7 @@ class Isolation:
         self.is_absent = False
         """Whether this worker's database is unreachable, so other shards must not wait for it."""
         self._line = _Line()
+        self._turn: asyncio.TimerHandle | None = None
 
     @contextlib.contextmanager
     def joined(self) -> Generator[None]:
@@ -190,18 +197,18 @@ class Isolation:
             first.alarm.ring()
 
     def suspects(self, runs: Sequence[Run]) -> list[Run]:
-        """Return the claimed jobs that may have crashed a process, and so must run alone."""
-        again = [run for run in runs if run.job.attempts > 1]
+        """Return the claimed jobs that may crash the process, and so must run alone."""
+        again = [run for run in runs if run.job.attempts > 1 or not run.size]
         if not again:
             return []
         if _any_interrupted(again):
             self._line.crash_seen_at = time.monotonic()
+        return [run for run in again if not run.size or self.may_have_crashed(run)]
+
+    def may_have_crashed(self, run: Run) -> bool:
+        """Return whether a job is a suspect because of its earlier attempts."""
         recent = self._crash_is_recent()
-        return [
-            run
-            for run in again
-            if is_suspect(run.job, silent_retries=run.route.silent_retries, recent_crash=recent)
-        ]
+        return is_suspect(run.job, silent_retries=run.route.silent_retries, recent_crash=recent)
 
     def request_isolation(self, route: Route) -> None:
         """Add a queue to the line of those waiting to run their jobs suspected of crashing."""
@@ -213,8 +220,21 @@ class Isolation:
         """Record the suspected job that a queue now runs alone. With `None`, it leaves the line."""
         route.suspect = suspect
         route.more_suspects = False
+        if self._turn is not None:
+            self._turn.cancel()
         if suspect is None:
             self._line.leave(route)
+
+    def run_large(self, run: Run) -> None:
+        """Like `run_suspect`, for a job whose large payload has been read."""
+        self.run_suspect(run.route, run.handle)
+        if not self.may_have_crashed(run):
+            loop = asyncio.get_running_loop()
+            self._turn = loop.call_later(LARGE_S, self._end_turn, run.route)
+
+    def _end_turn(self, route: Route) -> None:
+        route.suspect = None
+        self.alarm.ring()
 
     async def before_start(self, runs: Sequence[Run]) -> None:
         """Before rerunning a crashed job, wait briefly for other workers to finish claiming.
