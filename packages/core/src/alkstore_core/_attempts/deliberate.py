@@ -6,6 +6,7 @@ import weakref
 from typing import Final
 
 from alkstore_core._attempts.exceptions import Fail, TaskCancelled, Unhandled, error_type, type_name
+from alkstore_core._attempts.groups import decisive
 
 _imposed: Final = weakref.WeakSet[BaseException]()
 
@@ -21,6 +22,7 @@ def imposed_failure(reason: str) -> Fail:
 
 def is_deliberate(error: BaseException | None) -> bool:
     """Return whether the application raised `Fail`, also in a step or child, or cancelled one."""
+    error = decisive(error)
     if error is None or not issubclass(type(error), Fail):
         return False
     if type(error) is Unhandled:

@@ -12,6 +12,7 @@ from attrs import frozen
 
 from alkstore_core._attempts.deliberate import is_deliberate
 from alkstore_core._attempts.exceptions import Fail, Retry, Snooze
+from alkstore_core._attempts.groups import decisive
 from alkstore_core.errors import CodecError
 from alkstore_core.support.released_names import released_in
 
@@ -79,8 +80,9 @@ class Setback(NamedTuple):
 
 def failure_of(error: BaseException | None, text: str, record: str) -> Setback:
     """Describe a failed attempt. A bare `Retry` may only poll for something."""
-    is_bare = error is not None and error.__cause__ is None and error.__context__ is None
-    is_requested = is_bare and issubclass(type(error), Retry)
+    leaf = decisive(error)
+    is_bare = leaf is not None and leaf.__cause__ is None and leaf.__context__ is None
+    is_requested = is_bare and issubclass(type(leaf), Retry)
     return Setback("failed", text, record, is_requested, is_deliberate=is_deliberate(error))
 
 
@@ -131,6 +133,7 @@ def ending(error: BaseException | None) -> Ending:
         return attempt.ending(error)
     if error is None:
         return ACKED
+    error = decisive(error)
     if isinstance(error, (asyncio.CancelledError, Snooze)):
         return RELEASED
     if isinstance(error, (Fail, CodecError)):

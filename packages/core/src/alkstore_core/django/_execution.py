@@ -10,6 +10,7 @@ import time
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._attempts.decision import describe, ending_of
+from alkstore_core._attempts.groups import decisive
 from alkstore_core._attempts.stacks import watch_coroutine
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
@@ -71,20 +72,20 @@ def run_task(call: dict[str, Any]) -> Any:
     try:
         task = _sampled(task)
         value = as_json(call_around(lambda: task.call(*context, *result.args, **result.kwargs)))
-    except Snooze:
-        save(lambda state: {"status": "READY", "worker_ids": state["worker_ids"][:-1]})
-        raise
     except BaseException as error:
+        if isinstance(leaf := decisive(error), Snooze):
+            save(lambda state: {"status": "READY", "worker_ids": state["worker_ids"][:-1]})
+            raise
         if (basis := attempt.basis()) and basis.is_lost:
             raise  # As after a crash, the result follows from what becomes of the job.
-        retried = isinstance(error, Retry) or backend.retries_errors
+        retried = isinstance(leaf, Retry) or backend.retries_errors
         final = ending_of(job.job, error, policy=attempt.policy).outcome is Outcome.DEAD
         result = _insist(save, _failed(error, final=final))
         if result.status == "FAILED":
             # Send the signal inside `except`, so that receivers can read `sys.exc_info()`.
             with logging_death_once():
                 task_finished.send_robust(type(backend), task_result=result)
-        if retried or isinstance(error, Fail) or in_worker() or backend.app._is_eager:  # noqa: SLF001
+        if retried or isinstance(leaf, Fail) or in_worker() or backend.app._is_eager:  # noqa: SLF001
             raise
         # This is a test using `drain`, which re-raises any exception other than `Fail`. Django
         # expects a task's error in its result instead, so convert the error to `Fail`.

@@ -12,6 +12,7 @@ from opentelemetry.context import Context
 from opentelemetry.trace import Link, SpanKind, Status, StatusCode
 
 from alkstore_core._attempts.exceptions import Snooze
+from alkstore_core._attempts.groups import decisive
 from alkstore_core._attempts.outcomes import Outcome, attempt_under_way, ending
 from alkstore_core.otel._attributes import (
     ATTEMPT,
@@ -213,10 +214,10 @@ class _Processing:
                 span.set_status(Status(StatusCode.ERROR, text))
         with self._guard.step("linking the runs of a workflow"):
             _link_runs(span)
-        if isinstance(error, Snooze) and ERROR not in attributes:
+        if isinstance(leaf := decisive(error), Snooze) and ERROR not in attributes:
             # A workflow raises `Snooze` to retry a failed step later. Record the step's own error,
             # which is the `__cause__` of the `Snooze`.
-            error = error.__cause__
+            error = leaf.__cause__
         if error is not None and not cancelled:
             with self._guard.step("recording an exception"):
                 span.record_exception(error)
@@ -237,7 +238,7 @@ class _Processing:
 
 def _ended(error: BaseException | None) -> dict[str, str | int]:
     """Return the outcome and error attributes for a handler call that has ended."""
-    end = ending(error)
+    end, error = ending(error), decisive(error)
     attributes: dict[str, str | int] = {OUTCOME: str(end.outcome)}
     if end.timed_out:
         attributes[ERROR] = "timeout"

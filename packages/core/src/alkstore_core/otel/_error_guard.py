@@ -6,6 +6,7 @@ import logging
 from typing import Final
 
 from alkstore_core._attempts.exceptions import Fail, Retry
+from alkstore_core._attempts.groups import decisive
 from alkstore_core._policy.error_text import storable_error
 
 _log: Final = logging.getLogger("alkstore_core.otel")
@@ -58,6 +59,7 @@ class _Step:
 
 def error_text(error: BaseException) -> str:
     """Return the text that a job's `last_error` would have for this error."""
+    error = decisive(error)
     if isinstance(error, (Retry, Fail)) and error.reason is not None:
         return storable_error(error.reason)
     return storable_error(error)

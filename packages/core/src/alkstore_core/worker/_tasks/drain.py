@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._attempts.exceptions import Fail, Held, Parked, Retry, Snooze, Unhandled
+from alkstore_core._attempts.groups import leaves
 from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._runtime.claim import claim_many
 from alkstore_core._state.exclusion import promote_waiter
@@ -39,11 +40,13 @@ WORKER: Final = "drain"
 def error_of(error: BaseException | None) -> BaseException | None:
     """Return the error of an attempt to show to a test, or `None` if it raised none.
 
-    `Retry`, `Fail` and `Snooze` are control flow, so they also give `None`.
+    `Retry`, `Fail` and `Snooze` are control flow, so they and groups of only them also give `None`.
     """
     if isinstance(error, (Held, Parked, Unhandled)):
         return error_of(error.__cause__)
-    return None if isinstance(error, (Retry, Fail, Snooze)) else error
+    if error is None or all(isinstance(leaf, (Retry, Fail, Snooze)) for leaf in leaves(error)):
+        return None
+    return error
 
 
 def handler_route(source: JobSource, label: str, call: Callable[[Run], Awaitable[object]]) -> Route:
