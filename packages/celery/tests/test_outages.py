@@ -256,3 +256,70 @@ def test_a_cold_shutdown_ends_the_wait_for_an_ack(postgres_url, rigs, allow):
     worker.wait(PATIENCE)
     allow(True)
     assert ([], 1) == (rig.runs("b"), len(rig.queue.jobs()))
+
+
+def await_ack_in_prefork(rig, allow):
+    """Return a prefork worker that cannot acknowledge task "b", and has prefetched task "c"."""
+    sent = [rig.app.send_task("occupy", (name,), ignore_result=True) for name in "abc"]
+    quick = ("--without-mingle", "--include=celery_depot", "-c1")
+    worker = rig.start("prefork", *quick, *DEBUG_LOG)
+    until(lambda: rig.runs("a") and has_logged(rig, f"{sent[2].id}] received"))
+    assert 2 == len(rig.queue.jobs())  # A full pool acknowledges no further task.
+    allow(False)
+    rig.let_finish("a")
+    until(lambda: has_logged(rig, "cannot acknowledge a message"))
+    assert [] == rig.runs("b")
+    return worker
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("putlocks", [True, pytest.param(False, marks=pytest.mark.repeat)])
+def test_a_warm_shutdown_runs_the_task_that_prefork_was_acknowledging(
+    postgres_url, rigs, allow, putlocks
+):
+    """A prefork worker starts no task until its acknowledgement commits. If it is told to stop
+    meanwhile, it runs that task once, and returns the prefetched one to the queue.
+    """
+    rig = rigs(postgres_url, settings={"worker_pool_putlocks": putlocks})
+    worker = await_ack_in_prefork(rig, allow)
+    rig.let_finish("b")
+    worker.terminate()
+    allow(True)
+    assert 0 == worker.wait(PATIENCE)
+    assert (1, []) == (len(rig.runs("b")), rig.runs("c"))
+    assert [("pending", 0)] == [(job.state, job.attempts) for job in rig.queue.jobs()]
+
+
+@pytest.mark.slow
+def test_prefork_skips_a_task_that_is_deleted_before_it_is_acknowledged(postgres_url, rigs):
+    """A message is deleted after a prefork worker has prefetched it. Its task does not run,
+    and the next task gets its slot.
+    """
+    rig = rigs(postgres_url)
+    sent = [rig.app.send_task("occupy", (name,), ignore_result=True) for name in "abc"]
+    rig.start("prefork", "--without-mingle", "--include=celery_depot", "-c1", *DEBUG_LOG)
+    until(lambda: rig.runs("a") and has_logged(rig, f"{sent[2].id}] received"))
+    assert rig.queue.cancel(rig.queue.jobs()[0].id)
+    rig.let_finish("a")
+    until(lambda: rig.runs("c"))
+    assert [] == rig.runs("b")
+
+
+@pytest.mark.slow
+def test_prefork_enforces_time_limits_while_it_waits_for_an_ack(postgres_url, rigs, allow):
+    """One slot of a prefork worker waits out an outage to acknowledge a task. The task in its other
+    slot is still stopped at its time limit, and SIGQUIT still stops the worker.
+    """
+    rig = rigs(postgres_url)
+    rig.app.send_task("occupy", ("limited",), ignore_result=True, soft_time_limit=3)
+    sent = [rig.app.send_task("occupy", (name,), ignore_result=True) for name in "ab"]
+    worker = rig.start("prefork", "--without-mingle", "--include=celery_depot", *DEBUG_LOG)
+    until(lambda: rig.runs("a") and has_logged(rig, f"{sent[1].id}] received"))
+    allow(False)
+    rig.let_finish("a")
+    until(lambda: has_logged(rig, "cannot acknowledge a message"))
+    until(lambda: has_logged(rig, "Soft time limit"))
+    worker.send_signal(signal.SIGQUIT)
+    worker.wait(PATIENCE)
+    allow(True)
+    assert ([], 1) == (rig.runs("b"), len(rig.queue.jobs()))

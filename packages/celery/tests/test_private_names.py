@@ -23,9 +23,11 @@ NAMES = {
     "celery.result:AsyncResult": ["_maybe_set_cache"],
     "celery.utils.functional": ["_regen"],
     "celery.worker:WorkController": ["wait_for_soft_shutdown"] if version_info >= (5, 5) else [],
+    "celery.worker.worker:WorkController": ["_process_task_sem"],
+    "celery.worker.consumer:Consumer": ["update_strategies"],
     "celery.worker.consumer:Gossip": ["compatible_transports"],
     "celery.worker.consumer:Mingle": ["compatible_transports"],
-    "celery.worker.request:Request": ["acknowledged", "revoked", "send_event"],
+    "celery.worker.request:Request": ["_apply_result", "acknowledged", "revoked", "send_event"],
     "celery.worker.state": [
         "requests",
         "reserved_requests",

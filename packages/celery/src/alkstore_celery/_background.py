@@ -46,6 +46,17 @@ class Background:
             task = self._tasks[key] = self.loop.create_task(work(), context=contextvars.Context())
             task.add_done_callback(self._ended)
 
+    def start_once(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Like `start`, for work that is expected to end."""
+
+        def ended(task: asyncio.Task[None]) -> None:
+            self._tasks.pop(work, None)
+            if task.cancelled() or task.exception():
+                self._ended(task)
+
+        task = self._tasks[work] = self.loop.create_task(work(), context=contextvars.Context())
+        task.add_done_callback(ended)
+
     async def stop(self, *keys: object) -> None:
         """Cancel the tasks with these keys, or all tasks, and wait for them."""
         tasks = [self._tasks.pop(key) for key in keys or list(self._tasks) if key in self._tasks]

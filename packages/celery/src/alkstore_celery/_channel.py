@@ -7,6 +7,7 @@ import contextlib
 import functools
 import itertools
 import os
+from collections import deque
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_celery import _revokes as revokes
@@ -38,6 +39,11 @@ class _Consumer(NamedTuple):
     callback: Callable[[Any], object]
 
 
+def _log_not_run(lease: Lease) -> None:
+    job = lease.handle.job
+    log.warning("not running job %d of queue %r: its claim has ended", job.id, job.queue)
+
+
 class Channel(PublishingChannel):
     """Hands the messages that the background tasks have fetched to kombu's consumers.
 
@@ -54,6 +60,7 @@ class Channel(PublishingChannel):
         self._followed: dict[Subscription, str] = {}
         self._consumers_by_tag: dict[str, _Consumer] = {}
         self._leases: dict[int, Lease] = {}
+        self._taken: deque[Callable[[], None]] = deque()
         self._tags = itertools.count(1)
 
     def basic_publish(self, message: Message, exchange: str, routing_key: str, **kw: Any) -> None:
@@ -148,9 +155,23 @@ class Channel(PublishingChannel):
             return True  # A broadcast, or a message that needs no acknowledgement.
         if (running := self._own()) and running[0].call(running[1].leases.take, lease):
             return True
-        job = lease.handle.job
-        log.warning("not running job %d of queue %r: its claim has ended", job.id, job.queue)
+        _log_not_run(lease)
         return False
+
+    def take_later(self, delivery_tag: Any, then: Callable[[bool], None]) -> None:
+        """Like `take`, but return at once. The consumer's thread passes the result to `then`."""
+        if delivery_tag not in self._leases or not (running := self._own()):
+            then(self.take(delivery_tag))
+            return
+        (background, feeder), lease = running, self._leases.pop(delivery_tag)
+
+        async def take() -> None:
+            if not (is_ours := await feeder.leases.take(lease)):
+                _log_not_run(lease)
+            self._taken.append(functools.partial(then, is_ours))
+            background.wake()
+
+        background.loop.call_soon_threadsafe(background.start_once, take)
 
     def stored_queues(self) -> list[str]:
         """Return the stored names of the queues that this channel claims from."""
@@ -166,6 +187,9 @@ class Channel(PublishingChannel):
         if not (running := self._own()):
             return False
         background, feeder = running
+        if self._taken:
+            self._taken.popleft()()
+            return True
         if background.failure is not None:
             raise UnavailableError(f"cannot receive: {background.failure}") from background.failure
         for subscription, queue in self._followed.items():
