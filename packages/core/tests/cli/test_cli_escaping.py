@@ -148,7 +148,7 @@ def test_a_huge_payload_is_truncated_in_tables():
 @pytest.mark.parametrize(
     "start",
     [
-        lambda: configure_logging("warning", supervised=True),
+        lambda: configure_logging("warning", shows_pid=True),
         lambda: CliRunner().invoke(root, ["web", "--help"]),
     ],
     ids=["worker", "other commands"],
@@ -177,7 +177,7 @@ def test_the_log_of_an_application_is_not_escaped(monkeypatch, capsys):
     """
     with monkeypatch.context() as patch:
         patch.setattr(logging.root, "handlers", [logging.StreamHandler()])
-        configure_logging("warning", supervised=False)
+        configure_logging("warning", shows_pid=False)
         logging.getLogger("shop").error("\x1b[31mred")
     assert "\x1b[31mred\n" == capsys.readouterr().err
 

@@ -62,7 +62,8 @@ def test_ctrl_c_after_ctrl_break_cancels_the_running_job(start, send):
     """On Windows, Ctrl+Break starts a worker's graceful shutdown. A following Ctrl+C cancels the
     job that is still running, and the worker exits with 0.
     """
-    worker = start("-c", f"import sys; sys.modules['psycopg'] = None; {WORKER[1]}", *WORKER[2:])
+    main = f"import sys; sys.modules['psycopg'] = None; {WORKER[1]}"
+    worker = start("-c", main, *WORKER[2:], "--processes=0")
     for name, text in [("program", r"ran\b"), ("hold", "holding"), ("ctrl_break", "SIGBREAK: sh")]:
         send(name)
         worker.expect(text)

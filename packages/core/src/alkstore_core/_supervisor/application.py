@@ -14,6 +14,7 @@ import click
 
 from alkstore_core._app.shard_runner import ShardRunner
 from alkstore_core._job_records.ids import ref_of
+from alkstore_core._state.celery_messages import previews
 from alkstore_core._state.frameworks import envelope
 from alkstore_core.errors import DatabaseError
 from alkstore_core.overview import overview
@@ -33,6 +34,12 @@ _log = logging.getLogger("alkstore_core.cli")
 
 _IMPORTED_FIRST = ("difflib", "mmap", "secrets", "statistics")
 """Standard modules that are needed later, and which a project's own files must not shadow."""
+
+
+def import_standard_modules() -> None:
+    """Import the modules that a project must not shadow. Call it before changing `sys.path`."""
+    for standard in _IMPORTED_FIRST:
+        importlib.import_module(standard)
 
 
 def load(spec: str) -> App:
@@ -57,8 +64,7 @@ def load(spec: str) -> App:
         raise click.UsageError(f"invalid App path {spec!r}: write module:name, such as tasks:app")
     here = str(Path.cwd())
     if here not in sys.path:
-        for standard in _IMPORTED_FIRST:
-            importlib.import_module(standard)
+        import_standard_modules()
         sys.path.insert(0, here)
     try:
         imported = found = importlib.import_module(module)
@@ -77,6 +83,22 @@ def load(spec: str) -> App:
         )
     found._import_path = None if module == "__main__" else spec  # noqa: SLF001 - internal to core.
     return found
+
+
+def served_by(app: App) -> list[str]:
+    """Name the App's tasks and handlers."""
+    return [f"{kind} {name!r}" for kind, name in app.handled]
+
+
+def check_complete(app: App, expected: Sequence[str]) -> None:
+    """Refuse a child's App if it lacks what the program that started the supervisor has added."""
+    # Compare the numbers, because a consumer's name may differ in each process.
+    if len(served := served_by(app)) < len(expected):
+        missing = ", ".join(sorted({*expected} - {*served}))
+        raise click.ClickException(
+            f"a worker process that imports the App has no handler for {missing}: "
+            "define it in a module that the App's module imports, or pass --processes 0"
+        )
 
 
 @contextlib.asynccontextmanager
@@ -110,7 +132,7 @@ async def log_start(app: App, store: Store, runners: Sequence[Runner], where: st
         seen = await overview(store)
         ready = [queue for queue in seen.queues if queue.stats.ready]
         queues = [store.queue(queue.name) for queue in ready if queue.kind == "queue"]
-        firsts = {f"queue {q.name!r}": job for q in queues for job in await q.jobs(limit=1)}
+        firsts = {f"queue {q.name!r}": job for q in queues for job in await previews(q, None, 1)}
     except DatabaseError as error:
         _log.warning("cannot look for jobs that the App has no handler for: %s", error)
         return

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core.support.native_threads import native
 from alkstore_core.support.platforms import passed_socket
@@ -10,6 +10,11 @@ from alkstore_core.support.platforms import passed_socket
 if TYPE_CHECKING:
     import socket
     from collections.abc import Callable
+
+# A supervisor's requests. Any other byte is the number of a signal.
+ABORT: Final = b"\n"
+RETIRE: Final = b"r"
+ASK_DEBUGGER: Final = b"d"
 
 
 def open_channel(descriptor: int) -> socket.socket:

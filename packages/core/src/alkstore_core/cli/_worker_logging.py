@@ -12,12 +12,13 @@ import sys
 from typing import TYPE_CHECKING
 
 from alkstore_core.cli._errors import NotWritten
+from alkstore_core.cli._log_stream import LogStream, unblocked
 from alkstore_core.cli._render.escaping import EscapingFormatter
 from alkstore_core.support.logs import enable_loggers, handlers_of, is_own
 from alkstore_core.tasks._running.log_fields import JobLogFilter, job_log_fields
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Generator, Iterable
 
 
 class _JobFormatter(EscapingFormatter):
@@ -31,16 +32,34 @@ class _JobFormatter(EscapingFormatter):
         return f"{start}{job}{record.levelname} {record.name}: {record.message}"
 
 
-def configure_logging(level: str, *, supervised: bool) -> None:
+def configure_logging(level: str, *, shows_pid: bool) -> None:
     """Log to stderr unless the root logger has a handler. Call it after importing the App."""
     enable_loggers()
-    console = logging.StreamHandler()
-    console.addFilter(lambda record: not _prints(record, set(handlers_of(record.name)) - {console}))
-    process = "[%(process)d] " if supervised else ""
-    console.setFormatter(_JobFormatter(f"%(asctime)s {process}"))
-    logging.basicConfig(level=level.upper(), handlers=[console])
+    if not logging.root.handlers:
+        console = logging.StreamHandler(unblocked(sys.stderr))
+        console.addFilter(lambda each: not _prints(each, set(handlers_of(each.name)) - {console}))
+        process = "[%(process)d] " if shows_pid else ""
+        console.setFormatter(_JobFormatter(f"%(asctime)s {process}"))
+        logging.basicConfig(level=level.upper(), handlers=[console])
     for noisy in ("alembic.runtime.plugins", "watchfiles.main"):
         logging.getLogger(noisy).setLevel(logging.WARNING)
+
+
+@contextlib.contextmanager
+def unblocking_handlers() -> Generator[None]:
+    """Keep the application's console handlers from blocking a supervisor during the block."""
+    consoles = (sys.stdout, sys.stderr)
+    with contextlib.ExitStack() as stack:
+        for handler in set(handlers_of("alkstore_core.worker.supervisor")):
+            # A subclass may need more of a stream than `write`.
+            if type(handler) is logging.StreamHandler and handler.stream in consoles:
+                stack.callback(handler.setStream, handler.stream)
+                handler.setStream(unblocked(handler.stream))
+        yield
+
+
+def _is_console(stream: object) -> bool:
+    return (stream.stream if isinstance(stream, LogStream) else stream) in (sys.stdout, sys.stderr)
 
 
 def _prints(record: logging.LogRecord, handlers: Iterable[logging.Handler]) -> bool:
@@ -52,7 +71,7 @@ def _prints(record: logging.LogRecord, handlers: Iterable[logging.Handler]) -> b
         stream = stream or getattr(handler, "stream", None)
         behind = getattr(getattr(handler, "listener", None), "handlers", ())
         if (
-            (stream in (sys.stdout, sys.stderr) or _prints(record, behind))
+            (_is_console(stream) or _prints(record, behind))
             and record.levelno >= handler.level
             and (handler.filter(record) or _drops_replay(handler, record))
         ):

@@ -7,6 +7,7 @@ import contextlib
 import errno
 import faulthandler
 import importlib.util
+import io
 import os
 import re
 import signal
@@ -73,11 +74,28 @@ def is_escaped(path: str) -> bool:
     return WINDOWS and re.search(r"^[A-Za-z]%3A|%5C", path) is not None
 
 
+_POLL_S: Final = 0.1
+
+
+class _Process:
+    """Replaces asyncio's `Process`, which Windows' selector loop lacks and uvloop cannot group."""
+
+    def __init__(self, process: subprocess.Popen[bytes]) -> None:
+        self.pid, self._poll = process.pid, process.poll
+
+    @property
+    def returncode(self) -> int | None:
+        return self._poll()
+
+    async def wait(self) -> None:
+        pause = _POLL_S / 100
+        while self.returncode is None:  # noqa: ASYNC110 - there is no event to await.
+            await asyncio.sleep(pause := min(2 * pause, _POLL_S))
+
+
 if sys.platform == "win32":
     import ctypes
     import msvcrt
-
-    _POLL_S: Final = 0.1
 
     class SelectorLoop(asyncio.SelectorEventLoop):
         """Explains why it cannot start a subprocess. asyncio's own error has no message."""
@@ -149,19 +167,9 @@ if sys.platform == "win32":
         """In a child, return the next of the sockets that `process_tree` passed."""
         return socket.fromshare(bytes.fromhex(sys.stdin.buffer.readline().decode()))
 
-    class _Process:
-        """Replaces asyncio's `Process`, which the selector loop lacks."""
-
-        def __init__(self, process: subprocess.Popen[bytes]) -> None:
-            self.pid, self._poll = process.pid, process.poll
-
-        @property
-        def returncode(self) -> int | None:
-            return self._poll()
-
-        async def wait(self) -> None:
-            while self.returncode is None:  # noqa: ASYNC110 - there is no event to await.
-                await asyncio.sleep(_POLL_S)
+    def is_detached(_pid: int, /) -> bool:
+        """Return false, because a job object also ends the processes that have detached."""
+        return False
 
     def _kernel(function: str, *arguments: object) -> ctypes.c_void_p:
         # Only the lower 32 bits of a handle are significant, so the default result type fits.
@@ -262,9 +270,20 @@ else:
             faulthandler.register(DUMP_STACKS)
         for number in FORWARDED:
             signal.signal(number, lambda *_: None)
-        # This process group runs in the background. Ignore SIGTTOU, which could stop the process
-        # when it logs to the terminal.
-        signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+        # This process group runs in the background, so using the terminal could stop it.
+        for number in (signal.SIGTTOU, signal.SIGTTIN):
+            signal.signal(number, signal.SIG_IGN)
+        if os.isatty(0):
+            import fcntl  # noqa: PLC0415 - only a child needs these.
+            import termios  # noqa: PLC0415
+
+            # Job control covers only the controlling terminal. Give that up, so that pdb can read.
+            with contextlib.suppress(OSError), io.FileIO("/dev/tty") as terminal:
+                fcntl.ioctl(terminal, termios.TIOCNOTTY)
+
+    def is_detached(pid: int, /) -> bool:
+        """Return whether a subprocess has left this process group, as a daemon does."""
+        return os.getpgid(pid) != os.getpgrp()
 
     def passed_socket(descriptor: int, /) -> socket.socket:
         """In a child, return one of the sockets that `process_tree` passed."""
@@ -275,22 +294,21 @@ else:
         command: Sequence[str], sockets: Sequence[int], orphan_s: float, /
     ) -> AsyncGenerator[Any]:
         """Start a process group. Kill it after the block, or `orphan_s` after this process dies."""
-        guard = await asyncio.create_subprocess_exec(
-            *(sys.executable, "-ISc", _GUARD.format(orphan_s)),
+        guard = subprocess.Popen(  # noqa: ASYNC220, S603 - it does not wait.
+            (sys.executable, "-ISc", _GUARD.format(orphan_s)),
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
             process_group=0,
         )
-        process = None
-        try:
-            process = await asyncio.create_subprocess_exec(
-                *command, stdin=subprocess.DEVNULL, pass_fds=sockets, process_group=guard.pid
-            )
-            yield process
-        finally:
-            with contextlib.suppress(ProcessLookupError, PermissionError):
-                os.killpg(guard.pid, signal.SIGKILL)
-            await guard.wait()
-            if process is not None:
-                await process.wait()
+        started = [_Process(guard)]
+        with guard.stdin or contextlib.nullcontext():
+            try:
+                child = subprocess.Popen(command, pass_fds=sockets, process_group=guard.pid)  # noqa: ASYNC220, S603
+                started.append(_Process(child))
+                yield started[-1]
+            finally:
+                with contextlib.suppress(ProcessLookupError, PermissionError):
+                    os.killpg(guard.pid, signal.SIGKILL)
+                for process in started:
+                    await process.wait()

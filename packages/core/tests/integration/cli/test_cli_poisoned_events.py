@@ -27,7 +27,7 @@ def _poisoned(do, tmp_path):
     do(lambda store: store.stream("orders").publish_many(["one", 2]))
 
 
-@pytest.mark.parametrize("options", [(), ("--processes", 1)], ids=["alone", "supervised"])
+@pytest.mark.parametrize("options", [("--processes", 0), ()], ids=["alone", "supervised"])
 def test_only_the_consumer_stops(do, start, alkstore, options):
     """The worker logs the cause, runs other jobs, and goes on with the stream after a skip."""
     process = start("worker", "shop:app", "--consumer", "ledger", "--queue", "mail", *options)

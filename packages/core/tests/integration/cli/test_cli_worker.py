@@ -249,7 +249,7 @@ def test_a_projects_files_do_not_shadow_the_modules_that_a_worker_needs(do, path
     do(lambda store: store.queue("mail").enqueue({"to": "ada"}))
     # Like the installed command, -P starts without the current folder on the path.
     command = [sys.executable, "-Pc", "from alkstore_core.cli import main; main()"]
-    arguments = ["worker", "tasks:app", "--burst", "--url", f"sqlite:///{path}"]
+    arguments = ["worker", "tasks:app", "--burst", "--processes=1", "--url", f"sqlite:///{path}"]
 
     printed = subprocess.check_output([*command, *arguments], cwd=tmp_path, text=True)
 
@@ -299,7 +299,7 @@ def test_an_app_that_cannot_run_is_reported_without_a_traceback(
     if text:
         (tmp_path / f"{spec.partition(':')[0]}.py").write_text(text)
 
-    done = alkstore("worker", *spec.split(), "--no-schedules")
+    done = alkstore("worker", *spec.split(), "--no-schedules", "--processes=0")
 
     assert (2 if ":" not in spec else 1) == done.exit_code
     assert sentence in done.stderr

@@ -196,7 +196,7 @@ class TestFields(WithLogs):
         with monkeypatch.context() as patch:
             patch.setattr(logging.root, "handlers", [])
             patch.setattr(log, "handlers", [console] * has_console)
-            configure_logging(logging.getLevelName(logging.root.level), supervised=False)
+            configure_logging(logging.getLevelName(logging.root.level), shows_pid=False)
             await settle(app)
         printed = [line.split(" ", 2)[-1] for line in capsys.readouterr().err.splitlines()]
         named = [f"[t job 1 {ref.id}{mark}] INFO kept: begin" for mark in ("", " replay")]

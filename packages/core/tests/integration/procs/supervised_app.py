@@ -62,7 +62,13 @@ async def forever() -> None:
     await asyncio.Event().wait()
 
 
-@app.task(name="block", visibility_timeout=3)
+@app.task(name="threaded")
+async def threaded(what: str) -> None:
+    """Act in a thread for which Python waits at exit."""
+    await asyncio.to_thread(act, what)
+
+
+@app.task(name="block", visibility_timeout=3, timeout=2)
 async def block(what: str) -> None:
     """Block the event loop."""
     act(what)

@@ -26,8 +26,8 @@ from alkstore_core.worker import App
 
 COMMAND = [str(Path(sys.executable).with_name("alkstore")), "worker", "jobs:app"]
 MODES = {
-    "command": COMMAND,
-    "supervised": [*COMMAND, "--processes", "1"],
+    "command": [*COMMAND, "--processes", "0"],
+    "supervised": COMMAND,
     "run": [sys.executable, "jobs.py"],
 }
 NAMESPACE = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"]
@@ -156,7 +156,7 @@ async def test_sigterm_ends_a_start_up_that_blocks(site):
     """When the App's lifespan blocks the event loop while the worker starts, SIGTERM still
     terminates the worker process.
     """
-    await site.start(COMMAND, "blocked", STARTUP_S="1.1")
+    await site.start(MODES["command"], "blocked", STARTUP_S="1.1")
     site.process.terminate()
     assert await site.status() == -signal.SIGTERM
 

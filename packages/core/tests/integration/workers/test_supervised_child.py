@@ -40,6 +40,7 @@ async def test_a_stuck_job_is_reported_before_the_process_aborts(readings):
     """
     child = Child.__new__(Child)
     child.stop, child.abort, child.report = StopToken(), StopToken(), Mock()
+    child._is_replaced = False
     child.settings, child._socket = SimpleNamespace(max_memory=None), Mock()
     monitor = asyncio.create_task(child.monitor(Activity(child.abort, readings)))
     await asyncio.wait_for(child.abort.wait(), 30)

@@ -22,6 +22,7 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from alkstore_core import QueueOpts, open_store
+from alkstore_core._attempts.decision import ONE_START
 from alkstore_core._process.os_signals import DUPLICATE_S
 from alkstore_core._supervisor.reloading import watch_sources
 from alkstore_core.fleet import Fleet
@@ -242,51 +243,133 @@ async def test_only_the_job_that_kills_its_process_becomes_dead(site, processes,
     assert {"0.1", "0.2"} <= set(re.findall(r"restarting in (\S+) s", site.log()))
 
 
+HURRIED = """
+import alkstore_core._supervisor.blocked as blocked, alkstore_core._supervisor.parent as parent
+import alkstore_core._supervisor.process as process, alkstore_core.worker._loop.jobs.loop as loop
+
+blocked.SILENCE_S = parent.MOST_RETIRING = process.EXIT_S = 1
+loop.CLEANUP_S = 0.1
+"""
+
+
 @on("sqlite")
 async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
-    """A `def` job hangs past its timeout, and its thread cannot be stopped, so its worker process
-    must be replaced. The process first lets another running job finish. It then exits, and a
-    subprocess that the hung job started ends too.
+    """A process with a hung job is replaced at once, and that job returns only after the process
+    has finished its other job and exited. While there is no room for another old process, the next
+    one with a hung job goes on working.
     """
+    site.source.write_text(site.source.read_text() + HURRIED)
     await site.store.queue("plain").enqueue("wait")
-    site.start("--processes", "1", GRACE="0")
+    site.start(GRACE="0")
     (first,) = await site.seen("wait")
     await site.store.queue("timed", ONCE).enqueue("hang")
     await site.logged("replacing this process")
+    await site.store.queue("plain").enqueue("wait")
+    _, second = await site.seen("wait", 2)
     await site.task("timed-task", max_attempts=1).enqueue("hang")
-    await asyncio.sleep(0.3)
-    assert site.pids("hang") == [first]
+    assert await site.seen("hang", 2) == [first, second]
+    await asyncio.sleep(1)  # Nothing shows that a process has not been replaced.
+    await site.store.queue("plain").enqueue("quick")
+    assert await site.seen("quick") == [second]
+    assert await site.jobs("timed", "processing") == [(1, None)]
+    assert site.log().count("started worker process") == 2
+
     (site.path / "go").touch()
-    await site.logged("'timed-task': job .* failed")
     for queue in ("timed", "timed-task"):
+        await site.logged(f"supervisor: \\w+ '{queue}': job .* failed")
         assert await site.jobs(queue, "dead") == [(1, "timed out after 0.3 s")]
-    assert site.pids("wait") == site.pids("wait-done") == [first]
+    assert sorted(site.pids("wait-done")) == sorted([first, second])
     await until(lambda: all(map(gone, site.pids("hang") + site.pids("sleeper"))))
+    await site.seen("v1", 3)
     site.process.terminate()
     assert await site.status() == 0
 
 
 @on("sqlite")
-async def test_a_process_with_a_blocked_event_loop_is_replaced_once_its_claims_expire(site):
-    """A job blocks the event loop of a worker process. The supervisor kills the process only after
-    the job's claim has expired, and logs the line of code that was blocking. A replacement process
-    runs the next job.
+async def test_a_process_with_a_blocked_event_loop_is_replaced_after_its_jobs_limits(site):
+    """A job blocks the event loop of a worker process. The supervisor kills the process, and logs
+    the line of code that was blocking. A replacement process runs the next job.
     """
-    shorten = "import alkstore_core._supervisor.parent as p\np.SILENCE_S = p.DATABASE_S = 1\n"
-    site.source.write_text(site.source.read_text() + shorten)
+    site.source.write_text(site.source.read_text() + HURRIED)
     ref = await site.task("block", max_attempts=1, visibility_timeout=3).enqueue("wait")
-    site.start("--processes", "1", "--queue", "block", "--queue", "plain")
+    site.start("--queue", "block", "--queue", "plain")
     (first,) = await site.seen("wait")
-    (job,) = await site.store.queue("block").jobs()
     await site.store.queue("plain").enqueue("quick")
-    await site.logged(f"event loop of worker process {first} has been blocked")
-    assert await site.store.now() > job.claim_expires_at
+    await site.logged(f"event loop of worker process {first} has been blocked for [3-9] s")
     assert first not in await site.seen("quick-done")
     assert re.search(r'jobs.py", line \d+ in block', site.log())
     await site.logged(
         f"process {first} ended: killed by SIGKILL because its event loop was blocked"
     )
     await site.logged(f"task 'block': job .*{ref.id}.* is dead")
+
+
+@on("sqlite")
+async def test_a_deploy_returns_jobs_only_after_their_code_has_ended(site):
+    """A subprocess and a `to_thread` call outlast the grace period, and end with their process. The
+    job that may start only once is dead, and says why.
+    """
+    site.source.write_text(site.source.read_text() + HURRIED)
+    await site.task("task", max_attempts=1).enqueue("hang")
+    await site.task("threaded").enqueue("wait")
+    site.start(GRACE="0")
+    (sleeper,) = await site.seen("sleeper")
+    await site.seen("wait")
+    site.process.terminate()
+    assert await site.status() == 0
+    assert gone(sleeper)
+    assert await site.jobs("threaded", "pending") == [(0, None)]
+    assert await site.jobs("task", "dead") == [(1, f"a shutdown interrupted it, and {ONE_START}")]
+
+
+@on("sqlite")
+async def test_without_a_supervisor_a_subprocess_ends_with_the_worker(site):
+    """It would otherwise run beside the next attempt of the job that the worker has left."""
+    await site.task("task").enqueue("hang")
+    site.start("--processes=0", GRACE="0")
+    (sleeper,) = await site.seen("sleeper")
+    site.process.terminate()
+    assert await site.status() == 0
+    await until(lambda: gone(sleeper))
+
+
+@on("sqlite")
+async def test_the_plain_command_behaves_like_one_process(site):
+    """The App sets uvloop's policy, and a wrapper's `sitecustomize` hides itself from subprocesses.
+    The child has both. The log names no process, and stopping the child ends the command.
+    """
+    (wrapper := site.path / "wrapper").mkdir()
+    (wrapper / "sitecustomize.py").write_text(
+        "import os; os.environ['PYTHONPATH'] = os.environ['REST']\n"
+        "with open('wrapped.seen', 'a') as file: print(os.getpid(), file=file)"
+    )
+    policy = "import uvloop\nasyncio.set_event_loop_policy(uvloop.EventLoopPolicy())\n"
+    site.source.write_text(site.source.read_text() + policy)
+    rest = os.environ.get("PYTHONPATH", "")
+    await site.store.queue("plain").enqueue("quick")
+    site.start(PYTHONPATH=f"{wrapper}{os.pathsep}{rest}", REST=rest)
+    (child,) = await site.seen("quick-done")
+    assert site.pids("wrapped") == [site.process.pid, child]
+    os.kill(child, signal.SIGTERM)
+    assert await site.status() == 0
+    assert f"[{child}]" not in site.log()
+
+
+@on("sqlite")
+@pytest.mark.parametrize(
+    ("code", "message"),
+    [
+        ("os.mkdir('once')", "supervisor has imported the App too"),
+        ("if not Path('1').exists(): Path('1').touch(); app.handler('x')(act)", "for queue 'x'"),
+    ],
+    ids=["fails", "lacks a handler"],
+)
+async def test_an_app_that_differs_on_its_second_import_is_refused(site, code, message):
+    """The command exits with status 1, and names the option that imports the App only once."""
+    site.source.write_text(f"{site.source.read_text()}{code}\n")
+    site.start()
+    assert await site.status() == 1
+    assert re.search(f"{message}.*--processes 0", site.log())
 
 
 @on("postgres")
@@ -469,4 +552,4 @@ async def test_burst_runs_all_due_work_and_exits(site, given):
     assert await site.status() == 0
     assert site.pids("quick-done") == [site.process.pid] * 4
     assert await site.jobs("task") == [(0, None)]
-    assert "queue 'timed', 3 tasks (block, task, timed-task)\n" in site.log()
+    assert "queue 'timed', 4 tasks (block, task, threaded, ...)\n" in site.log()

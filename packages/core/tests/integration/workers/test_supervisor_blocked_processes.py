@@ -1,89 +1,180 @@
-"""The supervisor kills a process with a blocked event loop only once it can finish no work."""
+"""The supervisor keeps the claims of a silent process, and kills it only once it counts as hung."""
 
 import asyncio
+import contextlib
+import sqlite3
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
+from attrs import evolve
 
-from alkstore_core import open_store
-from alkstore_core._supervisor import blocked
+from alkstore_core import QueueOpts, open_store
+from alkstore_core._supervisor import blocked, renewals
+from alkstore_core._supervisor.debuggers import is_debugged
 from alkstore_core._supervisor.process import Report
+from alkstore_core._supervisor.recovery import recover
 from alkstore_core.errors import DatabaseError
 
 
-@pytest.fixture
-async def store(tmp_path, monkeypatch):
-    """Provide a store, and make the supervisor check without pausing."""
-    monkeypatch.setattr(blocked, "CHECK_S", 0)
-    async with open_store(f"sqlite:///{tmp_path}/jobs.db") as store:
-        yield store
+@pytest.fixture(autouse=True)
+def _hurry(monkeypatch):
+    """Make the supervisor check almost without pausing."""
+    for module in (blocked, renewals):
+        monkeypatch.setattr(module, "CHECK_S", 0.005)
 
 
-async def is_killed(store, answers, **report):
-    """Return whether a blocked process is killed. `answers` lists which database checks succeed."""
-    signals, over = [], asyncio.Event()
-    process = SimpleNamespace(
-        pid=1, silent_s=100, report=Report(pid=1, **report), send_signal=signals.append
+def silent(seconds=100, **report):
+    """Return a process that has claimed as "worker", and has been silent for `seconds`."""
+    return SimpleNamespace(
+        pid=1,
+        silent_s=seconds,
+        is_stopping=False,
+        report=Report(pid=1, worker_ids=["worker"], **report),
+        send_signal=Mock(),
+        ask_about_debugger=Mock(),
     )
 
-    def opener(each, store):
-        async def open_it():
-            if not each:
-                over.set()
-            if each and each.pop(0):
-                return store
-            raise DatabaseError("down")
 
-        return open_it
+@contextlib.asynccontextmanager
+async def watched(process, *databases):
+    """Watch a process, and yield a function that waits for some more checks of each database.
 
-    async with open_store("mem:") as other:
-        stores = [opener(*pair) for pair in zip(answers, (store, other), strict=False)]
-        task = asyncio.create_task(blocked.kill_if_blocked(process, 0, stores, 60))
-        task.add_done_callback(lambda _: over.set())
-        await over.wait()
+    Each database is a list of the stores that its checks get. `None` fails, and the last repeats.
+    """
+    checks = [0] * len(databases)
+
+    def opener(index):
+        async def open_store():
+            store = databases[index][min(checks[index], len(databases[index]) - 1)]
+            checks[index] += 1
+            if store is None:
+                raise DatabaseError("down")
+            return store
+
+        return open_store
+
+    async def checked():
+        goal = max(checks) + 8
+        while min(checks) < goal:
+            assert not task.done(), task.exception()
+            await asyncio.sleep(0.005)
+
+    shards = [None, "eu"][: len(databases)]
+    task = asyncio.create_task(blocked.watch(process, {s: opener(i) for i, s in enumerate(shards)}))
+    try:
+        yield checked
+    finally:
         task.cancel()
         await asyncio.wait([task])
-    return bool(signals)
 
 
-@pytest.mark.parametrize("answers", [[[False] * 3], [[True, False, False], [True] * 3]])
-async def test_blocked_process_with_a_claim_survives_an_outage(store, answers):
-    """A worker process that has claimed a job stops responding while the database that holds the
-    job is down. The process's supervisor cannot check whether the claim has expired, so it does not
-    kill the process.
-    """
-    await store.queue("pay").enqueue(1)
-    await store.queue("pay").claim_one("worker")
-    assert not await is_killed(store, answers, worker_ids=["worker"])
+async def is_killed(process, *databases):
+    """Return whether the supervisor begins to kill a process."""
+    async with watched(process, *databases) as checked:
+        await checked()
+    return process.send_signal.called
 
 
-async def test_a_shard_that_is_down_does_not_protect_a_process(store):
-    """A worker process stops responding while one of its App's two databases is down. The reachable
-    database shows no job claimed by that process. The supervisor kills the process, although it
-    cannot check the other database.
-    """
-    assert await is_killed(store, [[False] * 3, [True] * 3], worker_ids=["worker"])
+async def claim(store, seconds=60, **options):
+    """Claim a new job as "worker"."""
+    queue = store.queue("pay", QueueOpts(visibility_timeout_s=seconds, **options))
+    await queue.enqueue(1)
+    return await queue.claim_one("worker")
 
 
-@pytest.mark.parametrize(("lease", "killed"), [(30, True), (3600, False)])
-async def test_silent_process_is_left_alone_during_its_consumers_lease(store, lease, killed):
-    """A worker process runs a stream consumer, and has sent its supervisor no heartbeat for 100
-    seconds. If the consumer's lock has a one-hour lease, which is still valid, the supervisor does
-    nothing. With a 30-second lease, the supervisor goes on to check in the database whether it can
-    kill the process.
-    """
-    checked = []
+async def deadlines(store):
+    """Return when each claim and lease ends."""
+    claims = [job.claim_expires_at for job in await store.queue("pay").jobs()]
+    return claims + [lock.expires_at for lock in await store.locks()]
 
-    async def open_it():
-        checked.append(True)
-        return store
 
-    process = SimpleNamespace(
-        pid=1, silent_s=100, report=Report(pid=1, lease=lease), send_signal=lambda _: None
-    )
-    task = asyncio.create_task(blocked.kill_if_blocked(process, 60, [open_it], 60))
-    for _ in range(10):
-        await asyncio.sleep(0)
-    task.cancel()
-    await asyncio.wait([task])
-    assert bool(checked) is killed
+@pytest.mark.parametrize(
+    ("seconds", "claim_s", "limit"), [(None, 60, 600), (5, 30, 60), (90, 30, 90), (5, 120, 120)]
+)
+async def test_a_job_may_block_for_its_timeout_or_claim(sqlite_store, seconds, claim_s, limit):
+    """It may always block for a minute, and for ten if it has no timeout."""
+    await claim(sqlite_store, claim_s)
+    timeouts = {"pay": seconds} if seconds else {}
+    assert not await is_killed(silent(limit - 1, timeouts=timeouts), [sqlite_store])
+    assert await is_killed(silent(limit, timeouts=timeouts), [sqlite_store])
+
+
+@pytest.mark.parametrize(
+    ("seconds", "lease", "killed"), [(None, 30, False), (5, 30, True), (5, 3600, False)]
+)
+async def test_a_consumer_may_block_for_its_timeout_or_lease(sqlite_store, seconds, lease, killed):
+    """The process has been silent for 100 seconds."""
+    process = silent(leases=[(None, "audit", "worker", 1, lease, seconds)])
+    assert await is_killed(process, [sqlite_store]) is killed
+
+
+async def test_a_blocked_process_with_a_claim_survives_an_outage(sqlite_store):
+    """It is not killed while no database answers, and a shard's last answer stands."""
+    await claim(sqlite_store)
+    assert not await is_killed(silent(), [None])
+    async with open_store("mem:") as other:
+        assert not await is_killed(silent(), [sqlite_store, None], [None] * 4 + [other])
+
+
+async def test_a_shard_that_is_down_does_not_protect_a_process(sqlite_store):
+    """The supervisor kills a process that has no claim in the databases that answer."""
+    assert await is_killed(silent(), [None], [sqlite_store])
+
+
+async def test_a_process_in_a_debugger_is_not_killed(sqlite_store):
+    """The supervisor asks before it kills, and the process looks for the frames of `pdb`."""
+    process = silent()
+
+    def answer():
+        debugged = eval("check()", {"__name__": "pdb", "check": is_debugged})
+        process.report = evolve(process.report, debugged=debugged)
+
+    process.ask_about_debugger = answer
+    assert not is_debugged()
+    assert not await is_killed(process, [sqlite_store])
+
+
+async def test_claims_and_leases_are_renewed_and_never_shortened(store):
+    """That includes a process that is stopping, and spares a claim that a job has extended."""
+    await (await claim(store)).heartbeat(20)
+    await (await claim(store)).heartbeat(3600)
+    lock = await store.try_lock("audit", "worker", 10)
+    process = silent(1, leases=[(None, "audit", "worker", lock.token, 60, None)])
+    process.is_stopping, now, before = True, await store.now(), await deadlines(store)
+    async with watched(process, [store]) as checked, asyncio.timeout(30):
+        while min(after := await deadlines(store)) < now + 60:
+            await checked()
+    assert after[1] == before[1]
+
+
+@pytest.mark.slow
+@pytest.mark.realtime
+async def test_claims_and_leases_outlast_a_long_write_transaction(sqlite_store, path):
+    """Another connection holds SQLite's write lock for longer than they last."""
+    await claim(sqlite_store, 2)
+    lock = await sqlite_store.try_lock("audit", "worker", 2)
+    process = silent(1, leases=[(None, "audit", "worker", lock.token, 2, None)])
+    with contextlib.closing(sqlite3.connect(path)) as other:
+        other.execute("BEGIN IMMEDIATE")
+        async with watched(process, [sqlite_store]):
+            await asyncio.sleep(4.1)
+            assert len(list(path.parent.glob("*-renewals/*"))) < 12
+            other.rollback()
+    assert await sqlite_store.queue("pay").claim_one("other") is None
+    assert await sqlite_store.try_lock("audit", "other", 2) is None
+
+
+async def test_the_leases_of_a_dead_process_are_released(store):
+    """Another consumer then takes over at once."""
+    lock = await store.try_lock("audit", "worker", 60)
+    await recover(store, silent(leases=[(None, "audit", "worker", lock.token, 60, 1)]).report, "")
+    assert await store.locks() == []
+
+
+@pytest.mark.parametrize(("workflows", "state"), [((), "dead"), (("pay",), "pending")])
+async def test_only_a_workflow_with_one_attempt_resumes_after_a_shutdown(store, workflows, state):
+    """The process was killed at its deadline, and so could not give the attempt back itself."""
+    await claim(store, max_attempts=1)
+    await recover(store, silent(workflows=workflows).report, "shut down", was_stopped=True)
+    assert len(await store.queue("pay").jobs(state)) == 1

@@ -31,7 +31,11 @@ def parse(monkeypatch):
 @pytest.mark.parametrize(
     ("flags", "message"),
     [
-        ("--processes 0", "--processes"),
+        ("--processes -1", "--processes"),
+        ("--processes 0 --reload", "--reload needs a supervisor"),
+        ("--processes 0 --max-jobs 1", "--max-jobs needs a supervisor"),
+        ("--processes 0 --max-memory 1G", "--max-memory needs a supervisor"),
+        ("--processes 0 --health-port 0", "--health-port needs a supervisor"),
         ("--max-jobs 0", "--max-jobs"),
         ("--max-memory 0", "not a size"),
         ("--max-memory lots", "not a size"),
@@ -83,15 +87,32 @@ def test_no_schedules_or_burst_turns_schedules_off(parse, flags, fires):
     assert parse("worker", "a:b", *flags).schedules is fires
 
 
-def test_one_silent_process_fails_the_liveness_probe(parse):
-    """A supervisor is set up for two worker processes, and passes its liveness probe at first. When
-    one of the two has sent no heartbeat for too long, the probe fails with the reason "blocked or
-    unable to start".
-    """
+@pytest.mark.parametrize(
+    ("arguments", "is_supervised"),
+    [
+        ("a:b", True),
+        ("a:b --processes 0", False),
+        ("a:b --burst", False),
+        ("a:b --burst --processes 1", True),
+        ("a:b --burst --max-jobs 1", True),
+        ("__main__:b", False),
+    ],
+)
+def test_the_command_supervises_by_default(parse, arguments, is_supervised):
+    """Only `--burst`, `--processes 0` and an App that cannot be imported again turn that off."""
+    assert parse("worker", *arguments.split()).supervised is is_supervised
+
+
+def test_the_liveness_probe_fails_only_for_a_process_that_cannot_start(parse):
+    """A blocked process fails only the readiness probe, since the supervisor kills a hung one."""
     supervisor = parent.Supervisor(None, parse("worker", "a:b", "--processes", "2"), ())
     assert (supervisor.live(), supervisor.ready()) == (None, "no worker process is running")
-    supervisor.slots[1].heartbeat_at -= parent.SILENCE_S + 1
-    assert "blocked or unable to start" in supervisor.live()
+    slot = supervisor.slots[1]
+    slot.vacant_since -= parent.SILENCE_S + 1
+    assert "unable to start" in supervisor.live()
+    slot.process = Mock(silent_s=parent.SILENCE_S)
+    assert supervisor.live() is None
+    assert "blocked" in supervisor.ready()
 
 
 def test_a_health_port_in_use_is_reported(path, monkeypatch):

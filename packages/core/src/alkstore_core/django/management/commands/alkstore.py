@@ -9,6 +9,7 @@ import os
 import sys
 from typing import TYPE_CHECKING, Any
 
+from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 
 from alkstore_core.django._settings import IN_MEMORY, database_url, project_shards
@@ -23,6 +24,13 @@ class Command(BaseCommand):
     """Forwards its arguments to the `alkstore` command."""
 
     help = "Run an alkstore command, such as worker or status. Without arguments, list them."
+
+    _is_from_shell = False
+
+    def run_from_argv(self, argv: list[str]) -> None:
+        """Run the command for `manage.py`, as opposed to `call_command`."""
+        self._is_from_shell = True
+        super().run_from_argv(argv)
 
     def add_arguments(self, parser: argparse.ArgumentParser) -> None:
         """Accept `--shard`, and collect the subcommand and its arguments unparsed."""
@@ -51,6 +59,9 @@ class Command(BaseCommand):
         before = [f"--shard={name}" for name in ([shards] if isinstance(shards, str) else shards)]
         app = "alkstore_core.django:app" if project_shards() else ""
         path = os.pathsep.join(map(str, sys.path))
+        # A child process would lack what a script has set up, such as `settings.configure()`.
+        can_repeat = self._is_from_shell and settings.SETTINGS_MODULE
+        defaults = {} if can_repeat else {"worker": {"processes": 0}}
         # Pass the URL in the environment: child processes inherit it, and `ps` does not show its
         # password.
         with (
@@ -59,7 +70,9 @@ class Command(BaseCommand):
             contextlib.redirect_stderr(options.get("stderr") or sys.stderr),
         ):
             try:
-                root.main([*before, *arguments], prog_name="manage.py alkstore")
+                root.main(
+                    [*before, *arguments], prog_name="manage.py alkstore", default_map=defaults
+                )
             except SystemExit as ended:
                 if ended.code:
                     raise
