@@ -78,18 +78,19 @@ class Scenes:
         return running
 
     async def timed_out_in_a_thread(self):
-        """A synchronous handler exceeds its timeout and then returns."""
+        """A synchronous handler exceeds its timeout and then raises."""
         begun, go = threading.Event(), threading.Event()
 
         def handler(_):
             begun.set()
             go.wait(60)
+            raise ConnectionError
 
         running = self._work(handler, timeout=5)
         await asyncio.to_thread(begun.wait, 60)
         await self._asleep(1_005)
         await self._clock.advance(5)
-        await until(lambda: running.worker._heartbeat._next() > 1_010)
+        await until(lambda: all(run.cause for run in running.worker._heartbeat.runs))
         go.set()
         async with asyncio.timeout(30):
             while running.worker.running:  # noqa: ASYNC110 - waits for a thread.

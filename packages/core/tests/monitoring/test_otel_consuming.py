@@ -309,21 +309,27 @@ async def test_link_only_starts_a_new_trace(traced, telemetry, runs):
 
 
 @pytest.mark.parametrize("link_only", [True, False])
-async def test_a_span_around_the_worker_becomes_a_link_or_the_parent(
+async def test_a_span_around_the_job_becomes_a_link_or_the_parent(
     traced, telemetry, runs, link_only
 ):
-    """An application starts a traced worker inside a span of its own, and the worker records a span
-    for handling a job. By default, the job's span is a child of the span that enqueued the job, and
-    only links to the application's span. With `trace_jobs(link_only=True)`, the application's span
-    is its parent instead.
+    """An outer middleware starts a span of its own, and the worker records a span for handling the
+    job. By default, the job's span is a child of the span that enqueued the job, and only links to
+    the middleware's span. With `trace_jobs(link_only=True)`, the middleware's span is its parent
+    instead. The span of the code that has started the worker plays no part.
     """
+
+    async def outer(_, call_next):
+        with telemetry.tracer.start_as_current_span("ambient"):
+            return await call_next()
+
     tracing = otel.trace_jobs(link_only=link_only, **telemetry.providers)
     await traced.queue("work").enqueue(1)
-    with telemetry.tracer.start_as_current_span("ambient") as ambient:
-        running = runs(Worker(traced, "work", asynchronous([]), middlewares=[tracing]))
-        await until(lambda: telemetry.named("process work"))
+    with telemetry.tracer.start_as_current_span("request"):
+        running = runs(Worker(traced, "work", asynchronous([]), middlewares=[outer, tracing]))
+        await until(lambda: telemetry.named("ambient"))
         await running.end()
 
+    assert (ambient := telemetry.one("ambient")).parent is None
     sent, handled = telemetry.one("enqueue work"), telemetry.one("process work")
     if link_only:
         assert ids(ambient) == parent_of(handled)

@@ -461,18 +461,21 @@ async def test_a_handler_that_ignores_its_timeout_keeps_its_claim(engine, store,
     await until(lambda: job(engine).state is JobState.PENDING)
 
 
-async def test_a_synchronous_handler_that_times_out_is_retried_when_it_returns(
-    engine, store, work, clock, caplog
+@pytest.mark.parametrize("raises", [False, True])
+async def test_a_synchronous_handler_that_times_out_is_retried_only_if_it_then_raises(
+    engine, store, work, clock, caplog, raises
 ):
     """A synchronous handler exceeds its timeout, but keeps running because its thread cannot be
-    cancelled. Its job stays claimed meanwhile. Once the handler returns, the job becomes pending
-    for a retry, with a "timed out" error.
+    cancelled. Its job stays claimed meanwhile. If the handler returns, the job has succeeded. If it
+    raises, the job becomes pending for a retry, with a "timed out" error.
     """
     await store.queue("q", QueueOpts(backoff_base_s=10)).enqueue(1)
     go = threading.Event()
 
     def handler(_):
         go.wait(30)
+        if raises:
+            raise ConnectionError
 
     work(handler, timeout=20)
     await asleep(clock, 1_020)
@@ -480,17 +483,16 @@ async def test_a_synchronous_handler_that_times_out_is_retried_when_it_returns(
     await until(lambda: "still running in its thread" in caplog.text)
     meanwhile = job(engine).state
     go.set()
-    await wait_for(lambda: job(engine).state is JobState.PENDING)
+    await wait_for(lambda: {"ack", "requeue"} & set(engine.calls))
 
     assert JobState.PROCESSING == meanwhile
-    assert "timed out after 20 s" == job(engine).last_error
+    errors = [each.last_error for each in await store.queue("q").jobs()]
+    assert ["timed out after 20 s"] * raises == errors
 
 
-async def test_a_hung_synchronous_handler_keeps_its_job_until_the_claim_expires(
-    engine, store, work, clock
-):
-    """A synchronous handler exceeds its timeout and hangs in its thread. The worker does not renew
-    the job's claim. The job runs again only after that claim has expired.
+async def test_a_hung_synchronous_handler_keeps_its_claim(engine, store, work, clock, caplog):
+    """A synchronous handler exceeds its timeout and hangs in its thread. The worker keeps renewing
+    the job's claim, and reports the job as hung one claim's length after the timeout.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=90)).enqueue(1)
     go = threading.Event()
@@ -498,23 +500,19 @@ async def test_a_hung_synchronous_handler_keeps_its_job_until_the_claim_expires(
 
     def handler(_):
         calls.append(clock.now())
-        if len(calls) == 1:
-            go.wait(60)
+        go.wait(60)
 
     work(handler, timeout=20)
     await wait_for(lambda: calls)
-    await asleep(clock, 1_020)
-    await clock.advance(20)
-    await until(lambda: clock.now() == 1_020)
-    # The queue's timer queries the claim's expiry once per real second.
-    await wait_for(lambda: 1_091 in {sleeper.due for sleeper in clock._sleepers})
-    await clock.advance(71)
-    await wait_for(lambda: len(calls) == 2)
-    await wait_for(lambda: not engine.data.jobs)
+    for due in (1_020, 1_030, 1_060, 1_090, 1_110, 1_120):
+        assert ("is hung" in caplog.text) == (due > 1_110)
+        await asleep(clock, due)
+        await clock.advance(due - clock.now())
+    await until(lambda: job(engine).claim_expires_at == 1_210)
     go.set()
+    await wait_for(lambda: not engine.data.jobs)
 
-    assert [1_000, 1_091] == calls
-    assert "extend" not in engine.calls
+    assert [1_000] == calls
 
 
 async def test_an_ack_after_the_claim_expired_is_logged_and_ignored(
@@ -537,10 +535,10 @@ async def test_an_ack_after_the_claim_expired_is_logged_and_ignored(
     assert job(engine) is not None
 
 
-async def test_a_job_whose_claim_is_about_to_expire_is_not_started(
+async def test_a_job_whose_claim_has_expired_on_its_way_is_not_started(
     engine, store, work, clock, endless, caplog
 ):
-    """The database takes 29 seconds to return a job whose claim lasts 30 seconds. The worker logs
+    """The database takes 31 seconds to return a job whose claim lasts 30 seconds. The worker logs
     that the job was not started, and does not call the handler.
     """
     await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
@@ -548,13 +546,32 @@ async def test_a_job_whose_claim_is_about_to_expire_is_not_started(
 
     running = work(endless)
     await gate.reached.wait()
-    clock._now += 29
+    clock._now += 31
+    second_claim = engine.hold("before", "claim")
     gate.open()
     await until(lambda: "was not started" in caplog.text)
 
     assert [] == endless.begun
     assert 0 == running.worker.running
-    assert JobState.PROCESSING == job(engine).state
+    second_claim.open()
+
+
+async def test_a_job_whose_claim_is_about_to_expire_starts_after_a_renewal(
+    engine, store, work, clock, endless
+):
+    """The database takes 29 seconds to return a job whose claim lasts 30 seconds. The worker renews
+    the claim first, and then calls the handler, so that the job loses no attempt.
+    """
+    await store.queue("q", QueueOpts(visibility_timeout_s=30)).enqueue(1)
+    gate = engine.hold("after", "claim")
+
+    work(endless)
+    await gate.reached.wait()
+    clock._now += 29
+    gate.open()
+    await until(lambda: endless.begun)
+
+    assert (1, 1_059) == (job(engine).attempts, job(engine).claim_expires_at)
 
 
 async def test_an_unexpected_exception_does_not_stop_the_heartbeats(

@@ -234,22 +234,24 @@ def hanging():
 
 async def test_a_hung_job_frees_its_slot(engine, store, work, clock, hanging):
     """A worker can run one job at a time, and has two jobs to run. The first job's synchronous
-    handler hangs past its timeout on every attempt. That job ends up dead with a "timed out" error,
-    and the second job still runs although the threads are still hung.
+    handler hangs past its timeout. One claim's length later, the second job gets the slot, while
+    the first job is still claimed.
     """
     handler, calls = hanging
     await store.queue("q").enqueue_many(["hang", "healthy"])
     work(handler, concurrency=1, timeout=10)
-    for count in (1, 2):
-        await eventually(lambda count=count: len(calls) == count)
-        await clock.advance(10)
+    await eventually(lambda: calls)
+    await outlast(clock, 10, 300)
+    await eventually(lambda: "ack" in engine.calls)
+    assert calls == ["hang", "healthy"]
+    assert [(1, 1)] == [(job.id, job.attempts) for job in await store.queue("q").jobs("processing")]
+
+
+async def outlast(clock, timeout, claim):
+    """Advance past a job's timeout and one claim's length, with time for each heartbeat."""
+    for seconds in (timeout, *[claim // 6] * 6):
+        await clock.advance(seconds)
         await eventually(lambda: True)
-        assert calls == ["hang"] * count
-        await clock.advance(291)
-    await eventually(lambda: {"ack", "bury"} <= set(engine.calls))
-    (dead,) = await store.queue("q").dead_jobs()
-    assert calls == ["hang", "hang", "healthy"]
-    assert "timed out" in dead.last_error
 
 
 async def test_too_many_hung_threads_fail_the_worker(store, work, clock, hanging, monkeypatch):
@@ -263,6 +265,6 @@ async def test_too_many_hung_threads_fail_the_worker(store, work, clock, hanging
     running = work(handler, concurrency=1, timeout=10)
     for count in (1, 2):
         await eventually(lambda count=count: len(calls) == count)
-        await clock.advance(301)
+        await outlast(clock, 10, 300)
     with pytest.raises(RuntimeError, match="2 handler threads are hung"):
         await asyncio.wait_for(running.task, 30)
