@@ -71,6 +71,15 @@ async def test_a_parents_redrive_does_not_start_the_child_again(store, fleet, is
     assert ("dead mark-succeeded" in status.last_error) != is_deleted
 
 
+async def test_a_child_is_not_started_again_after_a_deploy_has_dropped_the_option(store):
+    """The marker of its start decides, and not only the parent's present code."""
+    await (shop := shop_on(store)).refund.enqueue()
+    await drain(shop.app, collect_errors=True)
+    shop.pay._task.at_most_once = False
+    await redrive_parent(store, shop)
+    assert shop.starts == 1
+
+
 async def test_a_redriven_parent_gets_the_result(store, fleet):
     """A result of the wrong type is refused first, and the child is kept as succeeded."""
     ref = await (shop := shop_on(store)).refund.enqueue()

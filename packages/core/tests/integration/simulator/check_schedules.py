@@ -90,6 +90,8 @@ class _Schedule:
             row, due = self._history.claims[job.id][0].row, job.scheduled_at
             at = began + due - self._wall(began)
             is_due = began + 1 < at < ended and abs(self._wall(at) - due) < 0.1
+            # A merge enqueues a waiting run again, at the place of the oldest one.
+            is_due &= row.run_at >= row.created_at
             if is_due and self._is_settled(at) and row.created_at > due + 1:
                 yield "schedule late", f"{job} was enqueued {row.created_at - due} s late"
 

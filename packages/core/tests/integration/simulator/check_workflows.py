@@ -273,6 +273,8 @@ def _may_fail_anew(workflow, name, since):
         return True
     if kind == "children":
         children = workflow.children(name)
+        if any(workflow.history.options(child).get("at_most_once") for child in children):
+            return True  # A redrive of the parent does not start it again.
         times += [each.began for child in children for each in (*child.runs, *child.cancels)]
         # A child that was still running at the redrive can fail afterwards.
         times += [run.claim.settled for child in children for run in child.runs]

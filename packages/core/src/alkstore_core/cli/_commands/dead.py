@@ -52,7 +52,7 @@ _PAGE = 1000
 
 @click.group()
 def dead() -> None:
-    """List, show, redrive and delete dead jobs, or mark them as succeeded.
+    """List, show, redrive, delete or resolve dead jobs.
 
     QUEUE is a queue, a task, a named queue or TASK@QUEUE.
     """
