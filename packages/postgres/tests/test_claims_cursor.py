@@ -283,7 +283,7 @@ async def test_a_claim_from_the_cursor_reads_few_pages(store, sql, postgres_url)
         since = await sql.fetchval("SELECT CAST(CAST(pg_current_xact_id() AS text) AS bigint)")
         await queue.enqueue_many(["x"] * 10)
         row = {"queue": "q", "worker_id": "w", "limit": 1, "now": None, "slow": 1.0}
-        row["time_limit"] = None
+        row |= {"time_limit": None, "largest": 2**24}
         cursor = cursors.ClaimCursor(last.priority, last.run_at, last.id, since, 0.0)
 
         async def pages(statement, given):
@@ -310,6 +310,7 @@ async def test_a_job_rescheduled_during_the_claim_does_not_set_the_cursor(
     queue = store.queue("q")
     await queue.enqueue_many(range(4))
     row = {"queue": "q", "worker_id": "w", "limit": 4, "now": None, "slow": -1, "time_limit": None}
+    row["largest"] = 2**24
     text, arguments, _ = (
         Compiler(dialect.dialect()).for_schema("alkstore").request(claims.CLAIM, row)
     )

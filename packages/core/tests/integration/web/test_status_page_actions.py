@@ -14,7 +14,8 @@ from status_page_rig import (
     store_on_each_engine,  # noqa: F401 - the fixture `store`
 )
 
-from alkstore_core import EnqueueOpts, JobSource
+from alkstore_core import EnqueueOpts
+from alkstore_core._state import celery_messages
 from alkstore_core.fleet import Fleet
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, current_job
@@ -103,18 +104,18 @@ async def test_job_claimed_just_before_a_cancel_is_not_shown_as_cancelled(
     async def work(number: int) -> None:
         pass
 
-    queue, get_job = store.queue("q"), JobSource.get_job
+    queue, read = store.queue("q"), celery_messages.to_remove
     enqueue = App(store).task(work, name="q").enqueue if is_task else queue.enqueue
     claimed = []
 
-    async def read_then_claim(source, job_id):
-        job = await get_job(source, job_id)
+    async def read_then_claim(*given):
+        job = await read(*given)
         claimed.extend(await queue.claim_batch("w", 1))
         return job
 
     await enqueue(1)
     with monkeypatch.context() as patch:
-        patch.setattr(JobSource, "get_job", read_then_claim)
+        patch.setattr(celery_messages, "to_remove", read_then_claim)
         assert "may still run" in await page.post("cancel?queue=q&id=1")
     await claimed[0].ack()
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._state.celery_messages import actual_job
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._actions.cancelling import cancel_job
@@ -44,7 +45,8 @@ class Controls(Endpoints):
         source = await self._source(request, visit)
         job_id = reading.required("id", request.query_params.get("id"))
         selection = await source.select(self._store)
-        jobs, job = await selection.locate(job_id), await selection.get_job(job_id)
+        jobs = await selection.locate(job_id)
+        job = await actual_job(self._store, jobs, job_id, brief=True)
         if not (result := await cancel_job(Records(self._store), jobs, job_id)):
             raise HTTPException(409, f"Job {job_id} was not cancelled: it has already ended.")
         if result == "requested":  # The job's own page shows whether and where it still runs.
