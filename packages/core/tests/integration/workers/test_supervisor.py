@@ -286,6 +286,18 @@ async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
 
 
 @on("sqlite")
+async def test_a_hung_consumer_ends_with_its_process(site):
+    """Its event is handled again only after that process has exited, without a grace period."""
+    consumer = 'app.consumer("orders", "audit", lease=3, timeout=0.1)(act)\n'
+    site.source.write_text(site.source.read_text() + consumer)
+    await site.store.stream("orders").publish("hang")
+    site.start("--consumer", "audit", GRACE="600")
+    first, second = await site.seen("hang", 2)
+    assert first != second
+    assert gone(first)
+
+
+@on("sqlite")
 async def test_a_process_with_a_blocked_event_loop_is_replaced_after_its_jobs_limits(site):
     """A job blocks the event loop of a worker process. The supervisor kills the process, and logs
     the line of code that was blocking. A replacement process runs the next job.

@@ -1,7 +1,9 @@
 """When the supervisor kills a worker process that is stopping or has been stopped."""
 
 import asyncio
+import os
 import signal
+import subprocess
 import sys
 import time
 from unittest.mock import Mock
@@ -43,6 +45,27 @@ async def test_a_process_that_shuts_down_in_time_is_not_killed(monkeypatch, grac
     )
     async with process.spawn((sys.executable, "-c", script), None) as child:
         assert await child.wait(child.stop) == 0
+
+
+@pytest.mark.slow
+def test_a_child_can_read_from_the_terminal():
+    """It runs in a background process group, which a read would stop. `breakpoint()` needs that."""
+    script = """
+import fcntl, os, termios
+from alkstore_core.support.platforms import prepare_child
+fcntl.ioctl(0, termios.TIOCSCTTY)
+if os.fork():
+    os.wait()
+else:
+    os.setpgid(0, 0)
+    prepare_child()
+    print(input())
+"""
+    keyboard, terminal = os.openpty()
+    with os.fdopen(keyboard, "wb", buffering=0) as keys, os.fdopen(terminal) as stdin:
+        keys.write(b"typed\n")
+        command = [sys.executable, "-c", script]
+        assert subprocess.check_output(command, stdin=stdin, start_new_session=True) == b"typed\n"
 
 
 async def test_a_stopped_process_is_killed(monkeypatch, caplog):
