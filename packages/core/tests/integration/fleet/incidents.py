@@ -5,6 +5,7 @@ that its finding must give, and then does what an operator would do to end it.
 """
 
 import contextlib
+import threading
 from collections.abc import Callable
 from typing import NamedTuple
 from unittest.mock import patch
@@ -269,6 +270,27 @@ async def blocked_loop(site):
     site.is_fixed.set()
     await site.start()
     await site.settle("parse_sheet")
+
+
+@incident("job.hung", "warning", "queue", "export", into=VARIANTS)
+async def thread_outlasts_its_timeout(site):
+    """Hang a synchronous task, which keeps its claim after its timeout."""
+    started, release = threading.Event(), threading.Event()
+
+    @site.app.task(name="export", timeout=5)
+    def export() -> None:
+        started.set()
+        release.wait(60)
+
+    ref = await export.enqueue()
+    await site.start()
+    try:
+        await until(started.is_set)
+        await site.wait()
+        yield await job_number(site, ref.id) + ".*runs on in process"
+    finally:
+        release.set()
+    await site.settle("export")
 
 
 @incident("job.unsaved", "warning", "queue", "mail", into=VARIANTS)

@@ -1,0 +1,293 @@
+"""A synchronous function that outlasts its timeout or claim runs once, and its success counts."""
+
+import asyncio
+import threading
+
+import pytest
+from flow_rig import on_memory, stored_job
+from task_rig import reaches, running
+from waiting import until
+
+from alkstore_core import App, current_job
+from alkstore_core._state.consumers import ConsumerKeys, report_in
+from alkstore_core._store.records import Records
+from alkstore_core.worker._loop.calls import POLL_S
+
+
+class Slow:
+    """A function whose first call lasts until `release` is set."""
+
+    def __init__(self):
+        self.starts, self.release = 0, threading.Event()
+        self.then = lambda: "done"
+
+    def __call__(self):
+        self.starts += 1
+        if self.starts > 1:
+            return "again"
+        self.release.wait(30)
+        return self.then()
+
+
+@pytest.fixture
+def slow():
+    """A `Slow` function that is released at the end of the test."""
+    yield (function := Slow())
+    function.release.set()
+
+
+@pytest.fixture
+def app(store):
+    """An App that does not wait for its jobs at shutdown."""
+    return App(store, grace=0)
+
+
+def task_of(app, slow, **options):
+    """Declare a task that calls `slow`."""
+
+    def work() -> str:
+        return slow()
+
+    return app.task(name="work", keep_result=3600, backoff=0, **options)(work)
+
+
+def refuse():
+    """Fail as a remote service would."""
+    raise ConnectionError
+
+
+def stop_early():
+    """Return if the worker asks for that."""
+    return "partial" if current_job().cancelled else "done"
+
+
+ENDINGS = pytest.mark.parametrize(
+    ("then", "result"), [(None, "done"), (refuse, "again"), (stop_early, "again")]
+)
+
+
+@on_memory
+@ENDINGS
+async def test_a_task_that_times_out(app, clock, slow, caplog, then, result):
+    """It succeeds if it returns, and is retried if it raises or has seen `cancelled`."""
+    slow.then = then or slow.then
+    ref = await task_of(app, slow, timeout=5).enqueue()
+    async with running(app):
+        await until(lambda: slow.starts)
+        await clock.advance(5)
+        await until(lambda: "still running in its thread" in caplog.text)
+        slow.release.set()
+        assert await ref.result() == result
+
+
+@on_memory
+async def test_a_task_that_times_out_before_its_call_has_not_succeeded(
+    app, store, clock, slow, monkeypatch, caplog
+):
+    """The timeout comes while the start marker of `at_most_once` is written."""
+    session = type(store._runtime.session())
+    add_records, slow.starts = session.add_records, 1
+
+    async def add_late(self, writes, *args, **options):
+        if writes[0].key.startswith("begun/") and "still running" not in caplog.text:
+            await clock.advance(5)
+            await until(lambda: "still running" in caplog.text)
+        return await add_records(self, writes, *args, **options)
+
+    monkeypatch.setattr(session, "add_records", add_late)
+    ref = await task_of(app, slow, timeout=5, at_most_once=True).enqueue()
+    async with running(app):
+        assert await ref.result() == "again"
+    assert "still running" in caplog.text
+
+
+async def lose_the_claim(clock, slow, caplog):
+    """Let the claim of a running job expire, as an outage does."""
+    await until(lambda: slow.starts)
+    await clock.advance(3600)
+    await until(lambda: "no heartbeat succeeded" in caplog.text)
+
+
+@pytest.mark.parametrize("options", [{}, {"lock": "account"}, {"group": "account"}])
+async def test_a_worker_that_claims_its_running_job_again(app, clock, slow, caplog, options):
+    """It waits for the first call, and saves its result. The next job then gets its turn."""
+    work = task_of(app, slow).using(**options)
+    ref = await work.enqueue()
+    async with running(app):
+        await lose_the_claim(clock, slow, caplog)
+        await reaches(ref, attempts=2, state="running")
+        await asyncio.sleep(3 * POLL_S)
+        assert slow.starts == 1
+        slow.release.set()
+        assert await ref.result() == "done"
+        assert await (await work.enqueue()).result() == "again"
+    assert slow.starts == 2
+
+
+@on_memory
+@pytest.mark.parametrize("then", [refuse, stop_early])
+async def test_the_new_claim_runs_the_job_if_the_first_call_fails(app, clock, slow, caplog, then):
+    """Its timeout starts only then."""
+    slow.then = then
+    ref = await task_of(app, slow, timeout=3610).enqueue()
+    async with running(app):
+        await lose_the_claim(clock, slow, caplog)
+        await reaches(ref, attempts=2, state="running")
+        slow.release.set()
+        assert await ref.result() == "again"
+        assert (await ref.status()).attempts == 2
+
+
+async def test_a_job_that_died_of_its_expired_claim_succeeds(app, store, clock, slow, caplog):
+    """It had one attempt. Its result is stored, and no dead job remains."""
+    ref = await task_of(app, slow, max_attempts=1).enqueue()
+    async with running(app):
+        await lose_the_claim(clock, slow, caplog)
+        await store.queue("work").claim_one("other")
+        assert len(await store.queue("work").dead_jobs()) == 1
+        slow.release.set()
+        await reaches(ref, state="succeeded")
+        assert await ref.result() == "done"
+    assert await stored_job(store, ref) is None
+
+
+@pytest.mark.parametrize("is_taken", [False, True])
+async def test_a_late_success_needs_a_job_that_no_other_worker_has_taken(
+    app, store, clock, slow, caplog, is_taken
+):
+    """The other worker's claim protects its own run, and the lock and group that follow it."""
+    queue = store.queue("mail")
+
+    @app.handler("mail", concurrency=1)
+    def send(_: int) -> None:
+        slow()
+
+    number = await queue.enqueue(1)
+    async with running(app):
+        await lose_the_claim(clock, slow, caplog)
+        other = await queue.claim_one("other") if is_taken else None
+        slow.release.set()
+        await until(lambda: ("came too late" if is_taken else "saved its success") in caplog.text)
+    assert (await queue.get_job(number) is not None) == is_taken
+    assert other is None or await other.ack()
+
+
+def flow_of(app, slow, step_options, **options):
+    """Declare a workflow whose step calls `slow`."""
+
+    async def flow() -> str:
+        return await current_job().using(**step_options).step("work", slow)
+
+    return app.workflow(name="flow", keep_result=3600, backoff=0, **options)(flow)
+
+
+async def has_marker(store):
+    """Return whether a step has stored that it has timed out."""
+    return any(["timed_out" in each.value async for each in Records(store).scan("step/")])
+
+
+@on_memory
+@ENDINGS
+async def test_a_step_that_times_out(app, store, slow, then, result):
+    """It succeeds if it returns, and is retried if it raises or has seen `cancelled`."""
+    slow.then = then or slow.then
+    ref = await flow_of(app, slow, {"timeout": 0.05}).enqueue()
+    async with running(app):
+        await until(lambda: has_marker(store))
+        assert slow.starts == 1
+        slow.release.set()
+        assert await ref.result() == result
+
+
+@on_memory
+@ENDINGS
+async def test_a_step_whose_workflow_times_out(app, clock, slow, then, result):
+    """The next attempt uses the step's value, unless the step has raised or seen `cancelled`."""
+    slow.then = then or slow.then
+    ref = await flow_of(app, slow, {}, timeout=5).enqueue()
+    async with running(app):
+        await until(lambda: slow.starts)
+        await clock.advance(5)
+        await asyncio.sleep(3 * POLL_S)
+        slow.release.set()
+        assert await ref.result() == result
+        assert (await ref.status()).attempts == 2
+
+
+@on_memory
+async def test_a_hung_step_uses_an_attempt_although_its_process_ends(app, store, clock, slow):
+    """The worker reports the job as stuck. Its next run finds the step's only attempt spent."""
+    ref = await flow_of(app, slow, {"timeout": 0.05, "max_attempts": 1}).enqueue()
+    worker, _ = app.runners(store)
+    serving = asyncio.create_task(worker.run())
+    await until(lambda: has_marker(store))
+    for _ in range(6):
+        assert worker.snapshot().stuck == []
+        await clock.advance(10)
+        await asyncio.sleep(POLL_S)
+    assert [each[2] for each in worker.snapshot().stuck] == [0]
+    serving.cancel()
+    while not serving.done():
+        await clock.advance(10)
+        await asyncio.sleep(POLL_S)
+    await clock.advance(100)
+    async with running(app):
+        status = await reaches(ref, state="failed")
+    assert ("timed out after 0.05 s" in status.last_error, slow.starts) == (True, 1)
+
+
+async def failure_of(store):
+    """Return the stored failure of the consumer, if any."""
+    report = report_in(await Records(store).get(ConsumerKeys("orders", "audit").report))
+    return report and report.failure
+
+
+def consume(app, slow, **options):
+    """Declare a consumer that calls `slow`, and return the list of the events it has handled."""
+    handled = []
+
+    @app.consumer("orders", "audit", timeout=5, **options)
+    def audit(order: int) -> None:
+        slow()
+        handled.append(order)
+
+    return handled
+
+
+@on_memory
+@pytest.mark.parametrize("then", [None, refuse])
+async def test_a_consumer_that_times_out(app, store, clock, slow, then):
+    """The timeout is reported at once. The event is retried only if the function then raises."""
+    slow.then, handled = then or slow.then, consume(app, slow)
+    await store.stream("orders").publish_many([1, 2])
+    async with running(app):
+        await until(lambda: slow.starts)
+        await clock.advance(5)
+        assert "timed out after 5 s" in (await until(lambda: failure_of(store))).error
+        slow.release.set()
+        while len(handled) < 2:
+            assert getattr(await failure_of(store), "attempts", 1) == 1
+            await asyncio.sleep(POLL_S)
+            await clock.advance(1)
+    assert (handled, slow.starts) == ([1, 2], 3 if then else 2)
+
+
+@on_memory
+async def test_a_hung_event_uses_an_attempt_although_its_process_ends(app, store, clock, slow):
+    """The next process gives up on it, instead of hanging in turn."""
+    handled = consume(app, slow, max_attempts=1, dead_letter="failed")
+    await store.stream("orders").publish_many([1, 2])
+    (consumer,) = app.runners(store)
+    serving = asyncio.create_task(consumer.run())
+    await until(lambda: slow.starts)
+    for _ in range(8):
+        assert not consumer.is_hung
+        await clock.advance(5)
+        await asyncio.sleep(POLL_S)
+    assert consumer.is_hung
+    serving.cancel()
+    await asyncio.wait([serving])
+    await clock.advance(100)
+    async with running(app):
+        await until(lambda: handled)
+    assert (handled, len(await store.queue("failed").jobs())) == ([2], 1)
