@@ -147,5 +147,5 @@ class Renewer:
 
 def _limit_of(job: Job, report: Report) -> float:
     timeout = report.timeouts.get(job.queue) or report.timeouts.get(split_task_queue(job.queue)[0])
-    timeout = (job.headers or {}).get(TIMEOUT_HEADER) or timeout or HUNG_S
-    return max(float(timeout), job.visibility_timeout_s)
+    own = (job.headers or {}).get(TIMEOUT_HEADER)
+    return max(float(own or timeout or HUNG_S), job.visibility_timeout_s)

@@ -99,7 +99,7 @@ class LogStream:
             stream.flush()
             return
         # Bypass the buffer. Python aborts at exit if a blocked thread holds the buffer's lock.
-        raw = getattr(stream.buffer, "raw", stream.buffer)
+        raw: Any = getattr(stream.buffer, "raw", stream.buffer)
         data = text.replace("\n", os.linesep).encode(stream.encoding, stream.errors or "strict")
         while data:
             if (count := raw.write(data)) is None:  # The descriptor is non-blocking, and full.

@@ -150,19 +150,20 @@ async def test_claims_and_leases_are_renewed_and_never_shortened(store):
 
 @pytest.mark.slow
 @pytest.mark.realtime
-async def test_claims_and_leases_outlast_a_long_write_transaction(sqlite_store, path):
-    """Another connection holds SQLite's write lock for longer than they last."""
-    await claim(sqlite_store, 2)
-    lock = await sqlite_store.try_lock("audit", "worker", 2)
-    process = silent(1, leases=[(None, "audit", "worker", lock.token, 2, None)])
-    with contextlib.closing(sqlite3.connect(path)) as other:
-        other.execute("BEGIN IMMEDIATE")
-        async with watched(process, [sqlite_store]):
-            await asyncio.sleep(4.1)
-            assert len(list(path.parent.glob("*-renewals/*"))) < 12
-            other.rollback()
-    assert await sqlite_store.queue("pay").claim_one("other") is None
-    assert await sqlite_store.try_lock("audit", "other", 2) is None
+async def test_claims_and_leases_outlast_a_long_write_transaction(path):
+    """Another connection holds SQLite's write lock for over twice as long as they last."""
+    async with open_store(f"sqlite:///{path}") as store:
+        await claim(store, 2)
+        lock = await store.try_lock("audit", "worker", 2)
+        process = silent(1, leases=[(None, "audit", "worker", lock.token, 2, None)])
+        with contextlib.closing(sqlite3.connect(path)) as other:
+            other.execute("BEGIN IMMEDIATE")
+            async with watched(process, [store]):
+                await asyncio.sleep(6.1)
+                assert len(list(path.parent.glob("*-renewals/*"))) < 16
+                other.rollback()
+        assert await store.queue("pay").claim_one("other") is None
+        assert await store.try_lock("audit", "other", 2) is None
 
 
 async def test_the_leases_of_a_dead_process_are_released(store):
