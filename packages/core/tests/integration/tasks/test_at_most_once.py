@@ -1,7 +1,6 @@
 """A job whose task has `at_most_once` starts once, and once more after each redrive."""
 
 import asyncio
-import logging
 import threading
 
 import pytest
@@ -13,7 +12,6 @@ from alkstore_core import App, DatabaseError, DeadJob, copy_store, current_job
 from alkstore_core._store.records import Records
 from alkstore_core.worker import Retry, Snooze, TaskFailed
 from alkstore_core.worker._tasks.execution import at_most_once
-from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 
@@ -322,70 +320,6 @@ async def test_invalid_uses_are_rejected(app, hang):
     with pytest.raises(TypeError, match="at_most_once"):
         app.task(hang, at_most_once="no")
     app.workflow(hang, at_most_once=False)
-
-
-@on_memory
-class TestWarning:
-    """A shutdown returns a job with `max_attempts=1`, which its author may not expect."""
-
-    @pytest.mark.parametrize("kind", ["async", "plain", "workflow"])
-    async def test_it_names_the_option_once(self, app, caplog, starts, kind):
-        release = threading.Event()
-
-        def plain() -> None:
-            starts.append(1)
-            release.wait()
-
-        async def coroutine() -> None:
-            await asyncio.to_thread(plain)
-
-        define = app.workflow if kind == "workflow" else app.task
-        task = define(coroutine if kind == "async" else plain, max_attempts=1)
-        refs = [await task.enqueue() for _ in range(2)]
-        async with running(app):
-            await until(lambda: len(starts) == 2)
-        release.set()
-        (warning,) = logged(caplog, "job.starts_again")
-        assert warning.levelno == logging.WARNING
-        assert "at_most_once=True" in warning.getMessage()
-        assert ("job.call" in warning.getMessage()) == (kind == "workflow")
-        assert [(await ref.status()).attempts for ref in refs] == [0, 0]
-
-    @pytest.mark.parametrize(
-        "options", [{"max_attempts": 2}, {"max_attempts": 1, "at_most_once": True}]
-    )
-    async def test_other_tasks_get_none(self, app, caplog, starts, hang, options):
-        await app.task(hang, **options).enqueue()
-        async with running(app):
-            await until(lambda: starts)
-        assert not logged(caplog, "job.starts_again")
-
-    @pytest.mark.parametrize("event", ["cancel", "timeout"])
-    async def test_a_job_that_will_not_start_again_gets_none(self, app, clock, caplog, event):
-        jobs, release = [], threading.Event()
-
-        @app.task(max_attempts=1, timeout=5)
-        def pay() -> None:
-            jobs.append(current_job())
-            release.wait()
-
-        ref = await pay.enqueue()
-        async with running(app):
-            await until(lambda: jobs)
-            await (ref.cancel() if event == "cancel" else clock.advance(5))
-            await until(lambda: jobs[0].cancelled)
-        release.set()
-        assert not logged(caplog, "job.starts_again")
-
-    async def test_a_job_that_has_not_started_gets_none(
-        self, app, caplog, starts, hang, monkeypatch
-    ):
-        monkeypatch.setattr(TaskAttempt, "start_workflow", lambda *_: hang())
-        task = app.workflow(lambda: None, name="pay", max_attempts=1)
-        await task.enqueue()
-        async with running(app):
-            await until(lambda: starts)
-        assert not logged(caplog, "job.starts_again")
 
 
 @on_memory

@@ -41,9 +41,9 @@ async def test_pool_thread_is_reusable_after_its_callers_loop_closed():
         await asyncio.wait([asyncio.create_task(threads.run(ended.wait, 60))], timeout=0)
 
     await asyncio.to_thread(asyncio.run, abandon())
-    assert threads.busy == 1
+    assert len(threads.holders) == 1
     ended.set()
-    await until(lambda: not threads.busy)
+    await until(lambda: not threads.holders)
     assert await threads.run(abs, -1) == 1
     threads.close()
 

@@ -1,10 +1,15 @@
-"""Delete the leases with which `Queue.cancel` makes clean-ups wait for a running job."""
+"""Make clean-ups wait for a job that still runs although it has no claim.
+
+`Queue.cancel` stores leases in place of the claim that it deletes. The job's worker renews them,
+and deletes them when the attempt has ended.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import logging
-from typing import TYPE_CHECKING
+import math
+from typing import TYPE_CHECKING, cast
 
 from alkstore_core._job_records import layout
 from alkstore_core._job_records.clean_ups import claim_leases
@@ -16,47 +21,62 @@ from alkstore_core.support.outages import OutageLog
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite
-    from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.values import Job
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
-def may_be_undone(task: Definition, job: Job) -> bool:
+def _may_be_undone(run: Run) -> bool:
     """Return whether a clean-up, of the job or of an ancestor, could have to wait for its code."""
-    return task.is_workflow or layout.parent_of(job) is not None
+    task = cast("TaskExecutor", run.route.executor).task
+    return task.is_workflow or layout.parent_of(run.job) is not None
 
 
 class ClaimLeases:
-    """Deletes the leases of one worker's deleted jobs, once their attempts have ended."""
+    """The leases of one worker's jobs that have lost their claims."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
         self._alarm = Alarm(records.store)
+        self._renew_at: dict[Run, float] = {}
         self._obsolete: set[RecordWrite] = set()
 
-    def end_claim(self, job: Job) -> None:
-        """Delete the leases that `Queue.cancel` stores if it deletes a job during its attempt."""
-        self._obsolete.update(claim_leases(job, 1))
-        self._alarm.ring()
+    def keep(self, run: Run) -> None:
+        """Renew the leases of a running job until `end`."""
+        if _may_be_undone(run):
+            self._renew_at.setdefault(run, -math.inf)
+            self._alarm.ring()
+
+    def end(self, run: Run) -> None:
+        """Delete the leases of a job whose attempt has ended."""
+        if _may_be_undone(run):
+            self._renew_at.pop(run, None)
+            self._obsolete.update(claim_leases(run.job, 1))
+            self._alarm.ring()
 
     async def run(self) -> None:
-        """Delete leases until cancelled."""
-        outages, text = (
-            self._records.runtime.outages,
-            "cannot report that a deleted job has stopped, retrying: %s",
+        """Renew and delete leases until cancelled."""
+        text = "cannot report the jobs that run without a claim, retrying: %s"
+        retrier = Retrier(
+            OutageLog(self._records.runtime.outages, _log, event("tasks.refused"), text)
         )
-        retrier = Retrier(OutageLog(outages, _log, event("tasks.refused"), text))
         while True:
-            await self._alarm.wait()
+            await self._alarm.wait(min(self._renew_at.values(), default=None))
             await retrier.call(self._update)
 
     async def close(self) -> None:
-        """Delete the leases once more."""
+        """Update the leases once more. Those of jobs that are still running will expire."""
         with contextlib.suppress(DatabaseError, Closed):
             await self._update()
 
     async def _update(self) -> None:
-        obsolete = set(self._obsolete)
-        await self._records.discard(sorted({(each.key, each.version) for each in obsolete}))
+        records, obsolete = self._records, set(self._obsolete)
+        await records.discard(sorted({(each.key, each.version) for each in obsolete}))
         self._obsolete -= obsolete
+        for run, due in list(self._renew_at.items()):
+            if due <= (sent_at := records.store.mark()):
+                seconds = run.job.visibility_timeout_s
+                await (await records.writer()).put_records(claim_leases(run.job, seconds))
+                if run in self._renew_at:
+                    self._renew_at[run] = sent_at + seconds / 3

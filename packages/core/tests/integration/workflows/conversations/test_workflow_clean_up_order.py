@@ -11,20 +11,17 @@ from flow_rig import engine_independent, on_memory, stored_job
 from task_rig import reaches, running
 from waiting import until
 
-from alkstore_core import App, Fail, TaskCancelled, TaskFailed, current_job
+from alkstore_core import App, TaskCancelled, current_job
 from alkstore_core._job_records.clean_ups import replacement, undone_by
 from alkstore_core._state import keys
 from alkstore_core._state.flows import unstopped
 from alkstore_core._state.flows.releasing import is_released
 from alkstore_core._state.status import cancel
 from alkstore_core._store.records import Records, ref_of
-from alkstore_core.errors import DatabaseError
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._actions.cancelling import cancel_job
 from alkstore_core.fleet._checks.attention import needs_attention
 from alkstore_core.overview import overview
 from alkstore_core.worker._loop.state import Run
-from alkstore_core.worker._tasks import strays
 from alkstore_core.worker._tasks.admission import clean_up_gate
 from alkstore_core.worker._tasks.drain import handler_route
 from alkstore_mem import MemStore
@@ -66,6 +63,20 @@ class Hotel:
         options = {"name": name, "visibility_timeout": CLAIM_S, **options}
         return getattr(self.app, decorator)(function, **options)
 
+    def with_child(self, **options):
+        """Define a workflow that books in a child, so that its own cancel ends it at once."""
+        book = self.app.task(self.book, name="book", **options)
+        return self.define("trip", lambda job: job.call("book", book.bind()))
+
+    async def stays_running(self, ref, count=1):
+        """Check that a cancelled job ends, and is cleaned up, only after its bookings."""
+        assert await ref.cancel()
+        await asyncio.sleep(0.1)
+        assert ((await ref.status()).state, self.events) == ("running", [])
+        self.may_end.set()
+        await until(lambda: "released" in self.events)
+        assert self.events == [*["booked"] * count, "released"]
+
     async def reason(self):
         """Wait until the clean-up has been delayed, and return why."""
 
@@ -98,113 +109,70 @@ def hotel(store):
     hotel.may_end.set()
 
 
-async def test_it_waits_for_a_plain_step(hotel):
-    """The job is cancelled at once. Its clean-up names the thread's job, and uses no attempt."""
-    trip = hotel.define("trip", lambda job: job.step("book", hotel.book))
+@pytest.mark.parametrize("in_thread", [False, True])
+async def test_it_waits_for_a_plain_step(hotel, in_thread):
+    """The job runs until its step has returned, or the `to_thread` call of an async step."""
+    call = (asyncio.to_thread, hotel.book) if in_thread else (hotel.book,)
+    trip = hotel.define("trip", lambda job: job.step("book", *call))
     async with running(hotel.app):
         ref = await trip.enqueue()
         await until(lambda: hotel.began)
-        job = await stored_job(hotel.store, ref)
-        assert await ref.cancel()
+        await hotel.stays_running(ref)
         await reaches(ref, state="cancelled")
-        await hotel.reason()
-        (waiting,) = await Fleet(hotel.store).search(state="waiting")
-        assert (waiting.task, waiting.attempts) == ("release", 0)
-        why = await hotel.finish()
-    assert f"job {job.id} of 'trip' to return on worker {job.worker_id!r}" in why.text
-    assert ("restart that worker" in why.text, why.can_run_now, why.blocker) == (True, False, None)
     assert not await hotel.busy()
 
 
 @on_memory
 async def test_it_waits_for_every_branch(hotel):
-    """One of two plain steps in a `map` returns, and the clean-up goes on waiting."""
-    first = threading.Event()
+    """One of two plain steps in a `map` has returned, and the job goes on waiting."""
 
     def book(number: int) -> None:
-        hotel.book() if number else hotel.began.append(first.wait(30))
+        hotel.book() if number else hotel.began.append(number)
 
     trip = hotel.define("trip", lambda job: job.map("m", lambda n: job.step("b", book, n), [0, 1]))
     async with running(hotel.app):
         ref = await trip.enqueue()
-        await until(lambda: hotel.began)
-        assert await ref.cancel()
-        await hotel.reason()
-        first.set()
-
-        async def has_one_left():
-            return len(await hotel.busy()) == 1
-
-        await until(has_one_left)
-        await hotel.finish()
-
-
-async def timing_out(job, hotel):
-    """Give up on a booking, whose thread goes on."""
-    with contextlib.suppress(TaskFailed):
-        await job.using(timeout=0.05, max_attempts=1).step("book", hotel.book)
+        await until(lambda: len(hotel.began) == 2)
+        await hotel.stays_running(ref)
 
 
 @engine_independent
 async def test_it_waits_for_a_step_that_has_timed_out(hotel):
-    """The job goes on without its step, is suspended, and is then deleted by the cancel."""
+    """The job does not go on to its wait, where a cancel would delete it at once."""
 
     async def body(job):
-        await timing_out(job, hotel)
+        await job.using(timeout=0.01, max_attempts=1).step("book", hotel.book)
         await job.wait_for("paid")
 
     trip = hotel.define("trip", body)
     async with running(hotel.app):
         ref = await trip.enqueue()
         await until(lambda: hotel.began)
-        await reaches(ref, state="pending")
-        records, job = Records(hotel.store), await stored_job(hotel.store, ref)
-        assert await cancel_job(records, hotel.store.queue("trip"), job.id) == "requested"
-        await hotel.finish()
+        await asyncio.sleep(0.1)
+        await hotel.stays_running(ref)
 
 
 @on_memory
-async def test_the_job_keeps_its_claim_until_the_lease_is_stored(hotel, monkeypatch):
-    """The lease cannot be written at first. The cancelled job ends only once that has worked."""
-    failures, owners = [], strays._owners
+async def test_it_waits_for_a_plain_workflow_that_has_timed_out(hotel, clock):
+    """The job keeps its claim for longer than that would have lasted."""
 
-    async def flaky(*args):
-        if len(failures) < 2:
-            failures.append(hotel.events.copy())
-            raise DatabaseError("the database is down")
-        return await owners(*args)
+    def body(job):
+        job.step_sync("book", hotel.book)
+        job.step_sync("pay", int)
 
-    monkeypatch.setattr(strays, "_owners", flaky)
-    trip = hotel.define("trip", lambda job: job.step("book", hotel.book))
-    async with running(hotel.app):
-        ref = await trip.enqueue()
-        await until(lambda: hotel.began)
-        assert await ref.cancel()
-        await hotel.finish()
-    assert failures == [[], []]
-
-
-@on_memory
-async def test_it_waits_for_a_plain_workflow_that_has_outlasted_its_claim(hotel, clock):
-    """The function times out, its claim expires, and its lease is renewed beyond that."""
-    body = lambda job: job.step_sync("book", hotel.book)  # noqa: E731
     trip = hotel.define("trip", body, plain=True, timeout=5)
     async with running(hotel.app):
         ref = await trip.enqueue()
         await until(lambda: hotel.began)
-        await Fleet(hotel.store).pause("trip")
-        await clock.advance(5)
-        await until(hotel.busy)
-        for _ in range(4):
-            await clock.advance(CLAIM_S // 3)
-            await until(lambda: _lasts(hotel))
-        assert await ref.cancel()
-        await hotel.finish()
+        for _ in range(8):
+            await clock.advance(5)
+            await asyncio.sleep(0.01)
+        await hotel.stays_running(ref)
 
 
 @on_memory
 async def test_it_waits_for_a_plain_workflow_that_a_middleware_has_given_up_on(hotel):
-    """The attempt fails and frees its claim, while its thread goes on."""
+    """The attempt has failed, but keeps its claim while its thread goes on."""
     limits = []
 
     async def limited(job, call_next):
@@ -215,14 +183,13 @@ async def test_it_waits_for_a_plain_workflow_that_a_middleware_has_given_up_on(h
     def body(job):
         job.step_sync("book", hotel.book)
 
-    trip = hotel.define("trip", body, plain=True, middlewares=[limited])
+    trip = hotel.define("trip", body, plain=True, middlewares=[limited], backoff=0)
     async with running(hotel.app):
         ref = await trip.enqueue()
         await until(lambda: hotel.began)
         limits[0].reschedule(0)
-        await reaches(ref, state="pending")
-        assert await ref.cancel()
-        await hotel.finish()
+        await until(limits[0].expired)
+        await hotel.stays_running(ref)
 
 
 @pytest.mark.parametrize("plain", [False, True])
@@ -246,6 +213,7 @@ def test_a_stray_thread_does_not_keep_the_event_loop_open(plain):
 
 async def _lasts(hotel):
     leases = [each async for each in Records(hotel.store).scan("busy/")]
+    leases = [each for each in leases if each.value != "null"]
     return leases and all(each.expires_at == each.read_at + CLAIM_S for each in leases)
 
 
@@ -295,54 +263,11 @@ async def test_it_waits_for_the_child_of_a_child_that_was_cancelled_before(hotel
 
 
 @on_memory
-@pytest.mark.parametrize("ending", ["returns", "dies"])
-async def test_it_waits_for_the_thread_of_a_descendant_that_has_ended(hotel, ending):
-    """A grandchild has given up on its step long before the cancel."""
-
-    async def lowest(job):
-        await timing_out(job, hotel)
-        if ending == "dies":
-            raise Fail
-
-    def calling(task, *signals):
-        async def body(job):
-            with contextlib.suppress(TaskFailed):
-                await job.call("child", task.bind())
-            for name in signals:
-                job.publish("called", True)
-                await job.wait_for(name)
-
-        return body
-
-    task = hotel.define("lowest", lowest, cleans_up=False, decorator="task")
-    task = hotel.define("middle", calling(task), cleans_up=False)
-    trip = hotel.define("trip", calling(task, "paid"))
-    async with running(hotel.app):
-        assert await (ref := await trip.enqueue()).get("called", timeout=20)
-        assert await ref.cancel()
-        await hotel.finish()
-
-
-@on_memory
-async def test_an_inherited_clean_up_waits_for_a_predecessors_step(hotel):
-    """The successor is cancelled while the step that its predecessor gave up on still runs."""
-
-    async def body(job):
-        await timing_out(job, hotel)
-        job.continue_with(trip.using(delay="1d").bind())
-        job.on_cancel(hotel.release.bind())
-
-    trip = hotel.define("trip", body)
-    async with running(hotel.app):
-        await reaches(ref := await trip.enqueue(), state="succeeded")
-        assert await ref.chain.cancel()
-        await hotel.finish()
-
-
-@on_memory
 @pytest.mark.parametrize("is_child", [False, True])
-async def test_it_waits_for_a_job_that_was_deleted_during_its_claim(hotel, is_child):
-    """`Queue.cancel` leaves a plain function running. The clean-up follows it without a delay."""
+async def test_it_waits_for_a_job_that_was_deleted_during_its_claim(hotel, clock, is_child):
+    """`Queue.cancel` leaves a plain function running, for longer than its claim would have lasted.
+    The clean-up follows it without a delay.
+    """
     body = lambda job: job.step_sync("book", hotel.book)  # noqa: E731
     trip = hotel.define("trip", body, plain=True, cleans_up=not is_child)
     parent = hotel.define("parent", lambda job: job.call("trip", trip.bind()))
@@ -353,28 +278,12 @@ async def test_it_waits_for_a_job_that_was_deleted_during_its_claim(hotel, is_ch
         job = await stored_job(hotel.store, hotel.began[0])
         assert await hotel.store.queue("trip").cancel(job.id)
         assert await ref.cancel() == is_child
-        await hotel.finish()
-
-
-@on_memory
-@pytest.mark.parametrize("plain", [False, True])
-async def test_a_lost_worker_delays_it_until_the_lease_expires(hotel, clock, plain):
-    """The worker stops, and leaves its thread running. Nothing renews the lease."""
-    body = lambda job: (job.step_sync if plain else job.step)("book", hotel.book)  # noqa: E731
-    trip = hotel.define("trip", body, plain=plain, timeout=5)
-    async with running(hotel.app):
-        ref = await trip.enqueue()
-        await until(lambda: hotel.began)
-        await Fleet(hotel.store).pause("trip")
-        await clock.advance(5)
-        await until(hotel.busy)
-    await clock.advance(CLAIM_S - 1)
-    assert await ref.cancel()
-    await drain(hotel.app)
-    await hotel.reason()
-    await clock.advance(1)
-    await drain(hotel.app)
-    assert hotel.events == ["released"]
+        for _ in range(4):
+            await clock.advance(CLAIM_S // 3)
+            await until(lambda: _lasts(hotel))
+        why = await hotel.finish()
+    assert f"job {job.id} of 'trip' to return on worker {job.worker_id!r}" in why.text
+    assert not await hotel.busy()
 
 
 @on_memory
@@ -421,11 +330,15 @@ async def test_it_waits_until_the_children_are_cancelled(hotel):
 @on_memory
 async def test_a_long_wait_is_logged_and_reported(hotel, clock, caplog):
     """After a minute the worker warns, once. After five, the wait needs attention."""
-    trip = hotel.define("trip", lambda job: job.step("book", hotel.book), visibility_timeout=9000)
+    trip = hotel.with_child(visibility_timeout=9000)
 
     async def findings():
         found = await needs_attention(hotel.store, await overview(hotel.store))
-        return [(each.code, each.subject.name, "'trip' to return" in each.text) for each in found]
+        return [
+            (each.code, each.subject.name, "'book' to stop" in each.text)
+            for each in found
+            if each.code == "queue.blocked"
+        ]
 
     async with running(hotel.app):
         ref = await trip.enqueue()
@@ -441,34 +354,38 @@ async def test_a_long_wait_is_logged_and_reported(hotel, clock, caplog):
         assert not await findings()
 
 
+async def with_child_elsewhere(hotel):
+    """Cancel a workflow whose child another worker has claimed, and return that claim's handle."""
+    book = App(hotel.store).task(hotel.book, name="book")
+    ref = await hotel.define("trip", lambda job: job.call("book", book.bind())).enqueue()
+    await drain(hotel.app)
+    child = await hotel.store.queue("book").claim_one("other")
+    assert await ref.cancel()
+    return child
+
+
 @pytest.mark.slow
 @on_memory
 @pytest.mark.parametrize("hangs", [False, True])
-async def test_a_burst_stays_for_the_clean_up_unless_the_step_hangs(hotel, monkeypatch, hangs):
+async def test_a_burst_stays_for_the_clean_up_unless_the_child_hangs(hotel, monkeypatch, hangs):
     """The clean-up is the only job that is left, and it is not ready."""
-    trip = hotel.define("trip", lambda job: job.step("book", hotel.book))
-    ref = await trip.enqueue()
+    child = await with_child_elsewhere(hotel)
     burst = asyncio.create_task(hotel.app.run(burst=True, signals=False))
-    await until(lambda: hotel.began)
-    assert await ref.cancel()
     await hotel.reason()
     assert not (await asyncio.wait([burst], timeout=0.5))[0]
     if hangs:
         monkeypatch.setattr(clean_up_gate, "LONG_S", 0)
     else:
-        hotel.may_end.set()
+        await child.ack()
     await asyncio.wait_for(burst, 20)
-    assert hotel.events == ([] if hangs else ["booked", "released"])
+    assert hotel.events == ([] if hangs else ["released"])
 
 
 @on_memory
 async def test_a_burst_does_not_stay_for_a_clean_up_that_was_cancelled(hotel):
-    """The step still runs, but nothing waits for it any more."""
-    trip = hotel.define("trip", lambda job: job.step("book", hotel.book))
-    ref = await trip.enqueue()
+    """The child still runs, but nothing waits for it any more."""
+    await with_child_elsewhere(hotel)
     burst = asyncio.create_task(hotel.app.run(burst=True, signals=False))
-    await until(lambda: hotel.began)
-    assert await ref.cancel()
     await hotel.reason()
     assert (await Fleet(hotel.store).cancel_matching(task="release")).done == 1
     await asyncio.wait_for(burst, 20)
@@ -497,7 +414,7 @@ async def test_the_wait_does_not_count_towards_its_expiry(hotel, clock, options)
         return None
 
     hotel.release = undo.using(expires=5, **options)
-    trip = hotel.define("trip", lambda job: job.step("book", hotel.book))
+    trip = hotel.with_child()
     async with running(hotel.app):
         ref = await trip.enqueue()
         await until(lambda: hotel.began)

@@ -337,6 +337,7 @@ async def test_each_message_of_a_backlog_gets_the_whole_timeout(site, clock, how
     def plain(job):
         for n in range(6):
             job.step_sync(f"handle-{n}", handle, job.receive_sync("in"))
+        job.step_sync("last", int)  # A function that only returns late has succeeded.
 
     async def loop(job):
         for n in range(6):

@@ -4,6 +4,7 @@ import asyncio
 import json
 import sys
 import threading
+from unittest.mock import AsyncMock
 
 import pytest
 from flow_rig import engine_independent, error_of, redrive, stored_job
@@ -17,6 +18,7 @@ from alkstore_core._store.records import Records, record
 from alkstore_core.worker import DeadJob, Snooze
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.deploys import Deploys
+from alkstore_core.worker._tasks.workflows.engine import checkpoint
 from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_mem.testing import drain
 
@@ -124,7 +126,7 @@ async def test_failed_trial_replay_after_a_deploy_leaves_the_job_waiting(store, 
 
 @in_memory
 @pytest.mark.parametrize("is_async", [False, True])
-async def test_trial_replay_that_times_out_uses_no_attempt(store, clock, is_async):
+async def test_trial_replay_that_times_out_uses_no_attempt(store, clock, caplog, is_async):
     """After a deploy, a worker replays a suspended job to see whether the new code can continue it.
     The new code hangs until the task's timeout. The job keeps waiting and uses no attempt, whether
     the task is `def` or `async def`.
@@ -134,6 +136,7 @@ async def test_trial_replay_that_times_out_uses_no_attempt(store, clock, is_asyn
     def blocks(user: str) -> None:
         users.append(user)
         ended.wait(60)
+        raise ConnectionError
 
     async def hangs(user: str) -> None:
         users.append(user)
@@ -146,8 +149,9 @@ async def test_trial_replay_that_times_out_uses_no_attempt(store, clock, is_asyn
     async with running(app):
         await until(lambda: users)
         await clock.advance(3)
-        await counts(store.queue("order"), processing=0)
+        await until(lambda: is_async or "still running in its thread" in caplog.text)
         ended.set()
+        await counts(store.queue("order"), processing=0)
     assert await state(store, ref) == before
 
 
@@ -454,7 +458,7 @@ async def test_unchanged_code_may_reuse_a_name_around_branches(store):
 
 
 @in_memory
-async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
+async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store, monkeypatch):
     """A deploy moves a job's saved step into a `job.map`, which makes the replay fail. By then the
     worker has saved the map's list of items, and has lost its claim on the job. It does not delete
     that list after the failure, because another worker may have taken the job over.
@@ -464,7 +468,8 @@ async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store):
         try:
             await current_job().step("welcome", str, user)
         finally:
-            inside.get().workflow.run.lost_at = 0
+            inside.get().workflow.run._until = 0
+            monkeypatch.setattr(checkpoint, "confirm_claim", AsyncMock(return_value=False))
 
     async def moved(user):
         await current_job().map("all", welcome, [user])
