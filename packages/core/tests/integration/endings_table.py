@@ -70,6 +70,8 @@ class Script:
             raise error
         if ending in INTERRUPTED:
             self.gate.wait(30)
+        if ending == "timeout":  # If it returned, it would have succeeded.
+            raise ConnectionError
 
     async def coroutine(self, ending: str) -> None:
         """Return or raise as `ending` says, or wait to be cancelled."""

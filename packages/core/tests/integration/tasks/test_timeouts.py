@@ -75,8 +75,8 @@ class TestTimeouts(OnEveryEngine):
 
     async def test_timeout_of_a_call_overrides_the_tasks(self, app, store, clock):
         """A task is declared with `timeout=1000`, and one of its jobs is enqueued with
-        `using(timeout=2)`. That job runs for three seconds, and its attempt fails with "timed out
-        after 2 s".
+        `using(timeout=2)`. That job raises after eight seconds, and its attempt fails with "timed
+        out after 2 s".
         """
         started, release = threading.Event(), threading.Event()
 
@@ -84,13 +84,14 @@ class TestTimeouts(OnEveryEngine):
         def task() -> None:
             started.set()
             release.wait()
+            raise ConnectionError
 
         ref = await task.using(timeout=2).enqueue()
         worker, _ = app.runners(store)
         serving = asyncio.create_task(worker.run())
         try:
             await until(started.is_set)
-            await clock.advance(3)
+            await clock.advance(8)
             assert (await until(lambda: worker.snapshot().stuck))[0][2:] == (2, 7)
             release.set()
             await reaches(ref, last_error="timed out after 2 s")

@@ -93,7 +93,7 @@ class TestTaskOutcomes(OnEveryEngine):
         only after the first job's claim has expired.
         """
         script, steps = Script(), []
-        slow = app.task(script.plain, max_attempts=1, name="slow")
+        slow = app.task(script.plain, name="slow")
         other = app.task(lambda: steps.append(1), name="other", keep_result=600)
         await slow.using(lock="a").enqueue("shutdown")
         async with running(app, queues=["slow"]):

@@ -1,6 +1,7 @@
 """When the system refuses another thread, a plain function waits for one that exists."""
 
 import asyncio
+import contextlib
 import itertools
 import logging
 import threading
@@ -320,24 +321,35 @@ async def test_a_job_waits_for_a_busy_thread_without_a_limit(app, line, gate, mo
 
 @pytest.mark.parametrize("options", [{}, {"global_concurrency": 1}])
 async def test_the_wait_behind_an_abandoned_step_is_limited(app, gate, monkeypatch, options):
-    """The only thread belongs to a step that has timed out and never returns."""
+    """The only thread belongs to the step of a cancelled job, and never returns."""
     monkeypatch.setattr(dispatcher, "WAIT_S", 0.05)
+    task = app.task(lambda: None, name="t", max_attempts=1, keep_result=60)
+    async with with_abandoned_step(app, gate, **options):
+        await reaches(await task.enqueue(), state="failed")
+
+
+@contextlib.asynccontextmanager
+async def with_abandoned_step(app, gate, **options):
+    """Run a worker in which a cancelled job has left a step's thread waiting at `gate`."""
     began = threading.Event()
 
-    @app.task(name="flow", max_attempts=1, **options)
-    async def flow():
-        await current_job().using(timeout=0.1).step("s", lambda: began.set() or gate.wait())
+    @app.task(name="abandons", **options)
+    async def abandons():
+        await current_job().step("s", lambda: began.set() or gate.wait())
 
-    task = app.task(lambda: None, name="t", max_attempts=1, keep_result=60)
     async with running(app):
-        await flow.enqueue()
-        await until(began.is_set)
-        await reaches(await task.enqueue(), state="failed")
-        gate.set()  # A shutdown waits for the thread of a job that has a limit.
+        try:
+            ref = await abandons.enqueue()
+            await until(began.is_set)
+            assert await ref.cancel()
+            await asyncio.sleep(0.05)
+            yield
+        finally:
+            gate.set()  # A shutdown waits for the thread.
 
 
 async def test_the_wait_behind_a_hung_job_is_limited(app, gate, clock, monkeypatch):
-    """The only thread has outlived its job's timeout and claim."""
+    """The only thread has outlived its job's timeout by the length of a claim."""
     monkeypatch.setattr(dispatcher, "WAIT_S", 0)
     began = threading.Event()
     hung = app.task(lambda: began.set() or gate.wait(), name="hung", timeout=1, max_attempts=1)
@@ -346,7 +358,9 @@ async def test_the_wait_behind_a_hung_job_is_limited(app, gate, clock, monkeypat
         await hung.enqueue()
         await until(began.is_set)
         ref = await task.enqueue()
-        await clock.advance(400)
+        for _ in range(8):
+            await clock.advance(10)
+            await asyncio.sleep(0.01)
         await reaches(ref, state="failed")
 
 
@@ -354,16 +368,11 @@ async def test_a_job_does_not_fail_while_a_step_waits(app, line, gate, monkeypat
     """It only gives way to the step, whose own wait is limited."""
     monkeypatch.setattr(dispatcher, "WAIT_S", 0)
 
-    @app.task(name="abandons", max_attempts=1, keep_result=60)
-    async def abandons():
-        await current_job().using(timeout=0.1).step("s", gate.wait)
-
     @app.task(name="flow")
     async def flow():
         await current_job().step("s", int)
 
-    async with running(app):
-        await reaches(await abandons.enqueue(), state="failed")
+    async with with_abandoned_step(app, gate):
         await flow.enqueue()
         await until(lambda: refusals(line.caplog))
         ref = await line.waiter.enqueue()
@@ -462,16 +471,10 @@ async def test_a_waiting_step_gets_the_thread_before_a_new_job(app, line, gate):
 
 
 async def test_an_abandoned_step_keeps_its_thread_reserved(app, allowed, gate, caplog):
-    """A step times out and its thread runs on, so only one of two further jobs gets a thread."""
+    """A job is cancelled and its step runs on, so only one of two further jobs gets a thread."""
     allowed.add("alkstore-task-2")
-
-    @app.task(name="flow", max_attempts=1, keep_result=60)
-    async def flow():
-        await current_job().using(timeout=0.01).step("s", gate.wait)
-
     task = app.task(lambda: None, name="t", max_attempts=1, keep_result=60)
-    async with running(app):
-        await reaches(await flow.enqueue(), state="failed")
+    async with with_abandoned_step(app, gate):
         for ref in await app.enqueue_many([task.bind()] * 4):
             await ref.result()
 

@@ -331,7 +331,7 @@ class TestInterruptedSteps(OnEveryEngine):
     @engine_independent
     async def test_step_interrupted_by_a_shutdown_runs_again(self, app):
         """When a worker shuts down during a step, the next worker repeats only that step, and the
-        job succeeds despite `max_attempts=1`.
+        job is still in its first attempt.
         """
         calls = []
 
@@ -340,7 +340,7 @@ class TestInterruptedSteps(OnEveryEngine):
             if calls.count("work") == 1:
                 await asyncio.Event().wait()
 
-        @app.task(max_attempts=1, keep_result=60)
+        @app.task(keep_result=60)
         async def order() -> None:
             await current_job().step("first", calls.append, "first")
             await current_job().step("work", work)
@@ -349,7 +349,8 @@ class TestInterruptedSteps(OnEveryEngine):
         async with running(app):
             await until(lambda: "work" in calls)
         await drain(app)
-        assert (calls, (await ref.status()).state) == (["first", "work", "work"], "succeeded")
+        status = await ref.status()
+        assert (calls, status.state, status.attempts) == (["first", "work", "work"], "succeeded", 1)
 
     @pytest.mark.interpreter
     @engine_independent
