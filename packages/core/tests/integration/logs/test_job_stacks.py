@@ -60,7 +60,9 @@ async def reported(app, store, clock, hang):
         await until(hang.entered.is_set)
         assert (await until(jobs))[0].stacks == ()
         await clock.advance(2)
-        return await until(stacks)
+        found = await until(stacks)
+        hang.released.set()
+        return found
 
 
 def test_no_collection_while_frames_are_listed(monkeypatch):
