@@ -5,6 +5,7 @@ Each test plays one scene and checks a whole column, because the processes take 
 
 import contextlib
 import sys
+from collections import Counter
 from functools import partial
 
 import pytest
@@ -21,40 +22,48 @@ pytestmark = [pytest.mark.timeout(300), pytest.mark.preloaded("django", "celery"
 
 TEXT = PAGE.read_text(encoding="utf-8")
 SCENES = [
-    pytest.param("Deploy", events.deploy, id="deploy"),
+    pytest.param("Timeout", events.timeout, id="timeout"),
     pytest.param("Exception", events.exception, id="exception"),
     pytest.param("Crash", events.crash, id="crash"),
     pytest.param("Deploy", events.stuck_deploy, id="stuck_deploy"),
-    pytest.param("Timeout", events.timeout, id="timeout"),
     pytest.param("Lost claim", events.lost_claim, id="lost_claim"),
 ]
-# On SQLite, the loop could be blocked while it has the write lock, which would stop every worker.
-POSTGRES_SCENES = [*SCENES, pytest.param("Lost claim", events.blocked_loop, id="blocked_loop")]
-SUPERVISED_SCENES = [
-    pytest.param("Timeout", partial(events.timeout, is_supervised=True), id="timeout"),
-    pytest.param("Deploy", partial(events.deploy, is_supervised=True), id="deploy"),
+POSTGRES_SCENES = [
+    *SCENES,
+    pytest.param("Deploy", events.deploy, id="deploy"),
+    pytest.param("Crash", events.crash_of_child, id="crash_of_child"),
+]
+UNSUPERVISED_SCENES = [
+    pytest.param("Deploy", events.deploy, id="deploy"),
+    pytest.param("Deploy", events.stuck_deploy, id="stuck_deploy"),
+    pytest.param("Timeout", events.timeout_without_supervisor, id="timeout"),
 ]
 
 
 def promises(column, engine):
     """Return the word that a column has for each probe."""
     cells = read_table(TEXT)[column]
-    return {probe: cells[probe.row][probe.style] for probe in probes_on(engine)}
+    return {probe: cells[probe.row] for probe in probes_on(engine)}
 
 
-def check(expected, event, database, folder):
-    """Play a scene, and compare what each of its probes has done with the expected word."""
-    with Scene(folder, database, expected) as scene:
+def play(expected, event, database, folder, **options):
+    """Play a scene to its end, and return it."""
+    with Scene(folder, database, expected, **options) as scene:
         try:
             event(scene)
             scene.finish()
-            observed = observe(scene)
         finally:
             sys.stdout.write(scene.logs())
+    return scene
+
+
+def check(expected, event, database, folder, **options):
+    """Play a scene, and compare what each of its probes has done with the expected word."""
+    scene = play(expected, event, database, folder, **options)
     wrong = [
-        f"{probe.row}: the page has {expected[probe]!r}, but {probe.name} shows {word!r}"
-        for probe, word in observed.items()
-        if word != expected[probe]
+        f"{probe.row}: the page has {scene.expected[probe]}, but {probe.name} shows {word!r}"
+        for probe, word in observe(scene).items()
+        if word not in scene.expected[probe]
     ]
     assert not wrong, "\n".join(wrong)
 
@@ -74,10 +83,24 @@ def test_column_on_postgres(column, event, postgres_url, tmp_path):
 
 
 @pytest.mark.repeat
-@pytest.mark.parametrize(("column", "event"), SUPERVISED_SCENES)
-def test_column_under_a_supervisor(column, event, tmp_path):
-    """The cells also hold for a worker that has a supervisor."""
-    check(promises(column, "sqlite"), event, Sqlite(tmp_path / "app.db"), tmp_path)
+@pytest.mark.parametrize(("column", "event"), UNSUPERVISED_SCENES)
+def test_column_without_a_supervisor(column, event, tmp_path):
+    """The cells also hold with `--processes 0`."""
+    database = Sqlite(tmp_path / "app.db")
+    check(promises(column, "sqlite"), event, database, tmp_path, is_supervised=False)
+
+
+@pytest.mark.repeat
+@pytest.mark.parametrize("is_supervised", [True, False], ids=["supervised", "unsupervised"])
+def test_blocked_event_loop_loses_no_claim(is_supervised, postgres_url, tmp_path):
+    """When an event loop is blocked for longer than a claim, nothing starts again or overlaps."""
+    # On SQLite, the loop could be blocked while it has the write lock, which stops every worker.
+    probes, database = dict.fromkeys(probes_on("postgres")), Postgres(postgres_url)
+    scene = play(probes, events.blocked_loop, database, tmp_path, is_supervised=is_supervised)
+    runs = [run for runs in scene.journal.read("start").values() for run in runs]
+    starts = Counter((run["name"], run["job"]) for run in runs)
+    assert [job for job, count in starts.items() if count > 1] == []
+    assert [run for run in runs if run["overlaps"]] == []
 
 
 @pytest.fixture
@@ -129,8 +152,8 @@ def test_every_column_has_a_scene():
         ("| once | again |", "| once |", f"has {len(COLUMNS) - 1} cells"),
         ("| dead |", "| never |", "may only have the words"),
         ("| dead |", "| apart |", "may only have the words"),
-        ("| dead |", "| |", "cannot read"),
-        ("(`def`: overlap)", "(slow call: overlap)", "has the qualifier"),
+        ("| dead |", "| |", "may only have the words"),
+        ("| again |", "| again (`def`: overlap) |", "may only have the words"),
     ],
 )
 def test_table_that_the_probes_cannot_check_is_rejected(old, new, message):

@@ -3,6 +3,7 @@
 A scene that needs no claim to expire has long claims, so that a busy machine cannot lose one.
 """
 
+import os
 import signal
 import time
 
@@ -10,10 +11,17 @@ from guarantees.hosts import PATIENCE_S, wait_until_empty
 from guarantees.mechanisms import Measure
 
 SHORT_CLAIM_S = 6
-DEPLOY_CLAIM_S = 15
-"""A shutdown takes 6 seconds. It must end before the claims expire, or they would be lost."""
 LONG_CLAIM_S = 300
 TIMEOUT_S = 4
+SHUTDOWN_S = 6
+"""How long a worker takes to stop, and to leave its threads behind."""
+
+AFTER_LATE_RETURN = {
+    Measure.CALLS: ("succeeded", "not again"),  # Handlers and consumers have no status.
+    Measure.WRITES: ("once", "once, without a retry"),
+    Measure.EXCLUSION: ("apart, without a retry",),
+}
+"""The words for a function that outlasts its timeout, but returns before anything stops it."""
 
 
 def exception(scene):
@@ -23,49 +31,45 @@ def exception(scene):
     scene.start_second()
     scene.watch_for_overlaps()
     scene.journal.signal("raise")
-    scene.wait_for_entries("end", scene.probes)
-    assert {"RuntimeError"} == _first_errors(scene, scene.probes)
+    _wait_for_first_runs(scene, scene.probes, "RuntimeError")
 
 
-def timeout(scene, *, is_supervised=False):
-    """Hold every probe past its time limit, and past the claim that it had then."""
-    scene.prepare(claim=SHORT_CLAIM_S, timeout=TIMEOUT_S, is_supervised=is_supervised)
-    scene.start_first()
-    scene.start_second()
+def timeout(scene):
+    """Hold every probe past its time limit, until the supervisor has ended the hung ones."""
+    _time_out(scene)
     _wait_for_retry(scene)
-    last_start = max(hold["at"] for (hold,) in scene.journal.read("hold").values())
-    time.sleep(max(0, last_start + TIMEOUT_S + SHORT_CLAIM_S - time.time()))
-    scene.watch_for_overlaps()
-    _wait_for_cancellations(scene)
-    wait_until_empty("Celery's time limit", lambda: "Hard time limit" not in scene.logs())
+    scene.expect(
+        scene.select(mechanism=["save_offset"], style=["def"]), "not again"
+    )  # See its note.
 
 
-def deploy(scene, *, is_supervised=False):
+def timeout_without_supervisor(scene):
+    """Hold every probe past its time limit and past the claim that it had then, and let it end."""
+    _time_out(scene)
+    _outlast_claims(scene)
+    for probe in scene.select(returns_late=[True]):
+        scene.expect([probe], *AFTER_LATE_RETURN.get(probe.measure, scene.expected[probe]))
+
+
+def deploy(scene):
     """Send SIGTERM to the first host, and let the grace period end."""
-    scene.probes = scene.select(delays_exit=[False])  # `stuck_deploy` checks the others.
-    scene.prepare(claim=DEPLOY_CLAIM_S, is_supervised=is_supervised)
-    scene.start_first()
-    scene.start_second()
-    scene.first.terminate()
+    scene.probes = scene.select(delays_exit=[False])  # `stuck_deploy` has the others too.
+    _begin_deploy(scene, LONG_CLAIM_S if scene.is_supervised else SHORT_CLAIM_S)
     assert scene.first.processes["alkstore"].wait(PATIENCE_S) == 0
-    scene.first.kill("celery")  # It would wait for its task for ever.
     _wait_for_retry(scene)
 
 
 def stuck_deploy(scene):
-    """Deploy while some probes keep the first worker from exiting, and check only those."""
-    scene.prepare(claim=DEPLOY_CLAIM_S)
-    scene.start_first()
-    scene.start_second()
-    scene.first.terminate()
+    """Deploy while some probes keep their process from exiting for longer than a claim."""
+    _begin_deploy(scene, SHORT_CLAIM_S)
+    if scene.is_supervised:
+        assert scene.first.processes["alkstore"].wait(PATIENCE_S) == 0
+    else:
+        time.sleep(SHUTDOWN_S)
+        _outlast_claims(scene)
+        assert scene.first.processes["alkstore"].poll() is None
+        scene.first.kill("alkstore")  # As a service manager would.
     _wait_for_retry(scene)
-    scene.watch_for_overlaps()
-    assert scene.first.processes["alkstore"].poll() is None
-    # A note on the page says that the worker's `def` jobs then lose their claims too.
-    assert scene.journal.read("start")["task.def"][1]["overlaps"]
-    scene.release(scene.probes)
-    assert scene.first.processes["alkstore"].wait(PATIENCE_S) == 0
-    scene.probes = scene.select(delays_exit=[True])
 
 
 def crash(scene):
@@ -79,6 +83,16 @@ def crash(scene):
     _wait_for_retry(scene)
 
 
+def crash_of_child(scene):
+    """Kill the process that runs the first host's probes, and leave its jobs to its supervisor."""
+    scene.prepare(claim=LONG_CLAIM_S)
+    scene.start_first()
+    scene.start_second()
+    os.kill(scene.journal.read("hold")["task.def"][0]["pid"], signal.SIGKILL)
+    scene.first.kill("celery")
+    _wait_for_retry(scene)
+
+
 def lost_claim(scene):
     """Freeze the first host until the second has taken over, and then let it continue."""
     scene.prepare(claim=SHORT_CLAIM_S)
@@ -88,18 +102,29 @@ def lost_claim(scene):
     scene.database.freeze(scene.first)
     _wait_for_retry(scene)
     scene.watch_for_overlaps()
+    mechanisms = ["one_attempt", "one_attempt_workflow", "one_attempt_backend"]
+    late = scene.select(mechanism=mechanisms, returns_late=[True])
+
+    def remaining():
+        states = scene.states()
+        return [probe.name for probe in late if states[probe.name] != {"failed"}]
+
+    # As a note says, these are dead only until their functions return.
+    wait_until_empty("the jobs with one attempt to die", remaining)
+    scene.expect(late, "succeeded")
     scene.first.thaw()
+    _wait_for_cancellations(scene)
 
 
 def blocked_loop(scene):
-    """Block the first worker's event loop until the second has taken over."""
+    """Block the first worker's event loop for longer than a claim."""
     scene.prepare(claim=SHORT_CLAIM_S)
     scene.start_first()
     scene.start_second()
     assert not scene.journal.read("end")
     scene.journal.signal("block-first")
-    _wait_for_retry(scene)
-    scene.watch_for_overlaps()
+    wait_until_empty("the loop to block", lambda: not scene.journal.read("blocked"))
+    _outlast_claims(scene)
     scene.journal.signal("unblock-first")
 
 
@@ -148,18 +173,50 @@ def _fail_over(failover):
         server.start()
 
 
+def _outlast_claims(scene):
+    """Wait until the second host would have taken over any claim that is no longer renewed."""
+    time.sleep(SHORT_CLAIM_S)
+    scene.watch_for_overlaps()
+
+
+def _time_out(scene):
+    scene.prepare(claim=SHORT_CLAIM_S, timeout=TIMEOUT_S)
+    scene.start_first()
+    scene.start_second()
+    _wait_for_cancellations(scene)
+    wait_until_empty("Celery's time limit", lambda: "Hard time limit" not in scene.logs())
+
+
+def _begin_deploy(scene, claim):
+    scene.prepare(claim=claim)
+    scene.start_first()
+    scene.start_second()
+    scene.first.terminate()
+    _wait_for_cancellations(scene)
+    scene.first.kill("celery")  # It would wait for its task for ever.
+    # As a note says, a later run can replace the interrupted one.
+    scene.expect(scene.select(mechanism=["schedule"]), "apart", "apart, without a retry")
+
+
 def _wait_for_retry(scene):
     """Wait until ordinary tasks have started again, which a `def` task is the last to do."""
     scene.wait_for_entries("start", scene.select(mechanism=["task"]), count=2)
 
 
 def _wait_for_cancellations(scene):
-    coroutines = scene.select(is_cancellable=[True])
-    scene.wait_for_entries("end", coroutines)
-    assert {"CancelledError"} == _first_errors(scene, coroutines)
+    _wait_for_first_runs(scene, scene.select(is_cancellable=[True]), "CancelledError")
 
 
-def _first_errors(scene, probes):
-    """Return the names of the exceptions with which the probes' first runs have ended."""
-    ends = scene.journal.read("end")
-    return {ends[probe.name][0]["error"] for probe in probes}
+def _wait_for_first_runs(scene, probes, error):
+    """Wait until the first run of each probe has ended, and check the name of its exception."""
+    holds, errors = scene.journal.read("hold"), {}
+
+    def remaining():
+        for name, ends in scene.journal.read("end").items():
+            for end in ends:
+                if end["pid"] == holds[name][0]["pid"]:
+                    errors.setdefault(name, end["error"])
+        return [probe.name for probe in probes if probe.name not in errors]
+
+    wait_until_empty("the first runs to end", remaining)
+    assert {probe.name: errors[probe.name] for probe in probes if errors[probe.name] != error} == {}

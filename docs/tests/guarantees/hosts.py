@@ -57,23 +57,43 @@ class Host(contextlib.ExitStack):
             process.terminate()
 
     def kill(self, role):
-        """Kill a process and its children."""
+        """Kill a process and its descendants, without letting any notice the end of another."""
         if process := self.processes.pop(role, None):
-            _signal_group(process, signal.SIGKILL)
+            tree = _tree(process)
+            _signal(tree, signal.SIGSTOP)
+            _signal(reversed(tree), signal.SIGKILL)
             process.wait()
 
     def freeze(self):
-        """Stop every process, and wait until it has stopped."""
-        for process in self.processes.values():
-            _signal_group(process, signal.SIGSTOP)
-        each = [psutil.Process(process.pid) for process in self.processes.values()]
-        wait_until_empty("a freeze", lambda: [p for p in each if p.status() != "stopped"])
+        """Stop every process and its descendants, and wait until they have stopped."""
+        trees = self._trees()
+        _signal(trees, signal.SIGSTOP)
+        wait_until_empty("a freeze", lambda: [p for p in trees if p.status() != "stopped"])
 
     def thaw(self):
-        for process in self.processes.values():
-            _signal_group(process, signal.SIGCONT)
+        _signal(reversed(self._trees()), signal.SIGCONT)
+
+    def _trees(self):
+        return [each for process in self.processes.values() for each in _tree(process)]
 
 
-def _signal_group(process, number):
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(process.pid, number)
+def is_alive(pid):
+    """Return whether a process can still run code. A killed orphan may stay a zombie."""
+    try:
+        return psutil.Process(pid).status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False
+
+
+def _tree(process):
+    """Return a process and then its descendants. A supervisor's child has another process group."""
+    if process.poll() is not None:
+        return []
+    root = psutil.Process(process.pid)
+    return [root, *root.children(recursive=True)]
+
+
+def _signal(processes, number):
+    for process in processes:
+        with contextlib.suppress(psutil.NoSuchProcess):
+            process.send_signal(number)

@@ -52,25 +52,31 @@ class Probe:
         """Whether a worker can stop it."""
         return self.style == "async" and not self.delays_exit
 
+    @property
+    def returns_late(self):
+        """Whether its function, or its step's, runs in a thread and so can return at any time."""
+        return self.style in {"def", "step"} or self.mechanism.endswith("backend")
+
 
 LIMITS = ("lock", "group", "global_concurrency")
-LIMIT_STYLES = ("async", "def", "step")
+THREAD_STYLES = ("to_thread", "sync_to_async")
+"""Async functions that hold in a call of that name."""
+TASK_STYLES = ("async", "def", *THREAD_STYLES)
+LIMIT_STYLES = (*TASK_STYLES, "step")
 """The last is an async workflow that holds in a `def` step."""
-THREAD_STYLES = ("thread", "slow_thread")
-"""Async functions that hold in `to_thread`. Only the second outlasts a timeout by a whole claim."""
 
 ROWS = {
-    "Task": Row(Measure.CALLS, ("task",)),
+    "Task": Row(Measure.CALLS, ("task",), TASK_STYLES),
     "Task with a unique or idempotency key": Row(Measure.CALLS, ("unique_key", "idempotency_key")),
     "Task or workflow with `max_attempts=1`": Row(
-        Measure.CALLS, ("one_attempt", "one_attempt_workflow")
+        Measure.CALLS, ("one_attempt", "at_most_once", "one_attempt_workflow")
     ),
-    "Task with `at_most_once=True`": Row(Measure.CALLS, ("at_most_once",)),
     "Step": Row(Measure.CALLS, ("step",)),
     "Step with `max_attempts=1`": Row(Measure.CALLS, ("one_attempt_step",)),
     "`django.tasks`": Row(Measure.CALLS, ("backend",)),
-    "`django.tasks` with `max_attempts=1`": Row(Measure.CALLS, ("one_attempt_backend",)),
-    "`django.tasks` with `at_most_once=True`": Row(Measure.CALLS, ("at_most_once_backend",)),
+    "`django.tasks` with `max_attempts=1`": Row(
+        Measure.CALLS, ("one_attempt_backend", "at_most_once_backend")
+    ),
     "Celery task without `acks_late`": Row(Measure.CALLS, ("celery",), ("def",)),
     "Queue or outbox handler": Row(Measure.CALLS, ("handler", "outbox")),
     "Consumer": Row(Measure.CALLS, ("consumer",)),
@@ -79,8 +85,7 @@ ROWS = {
     "Write in a consumer's `tx`": Row(Measure.WRITES, ("committed_tx", "open_tx"), ("async",)),
     "Write with `save_offset_tx`": Row(Measure.WRITES, ("save_offset_tx",)),
     "`lock`, `group`, `global_concurrency`": Row(Measure.EXCLUSION, LIMITS, LIMIT_STYLES),
-    "The same, in `to_thread` or `sync_to_async`": Row(Measure.EXCLUSION, LIMITS, THREAD_STYLES),
-    "Schedule with `overlap=False`": Row(Measure.EXCLUSION, ("schedule",)),
+    "Schedule without `overlap=True`": Row(Measure.EXCLUSION, ("schedule",)),
     "`on_dead`": Row(Measure.FOLLOW_UPS, ("on_dead", "one_attempt_on_dead")),
     "`on_cancel`": Row(Measure.FOLLOW_UPS, ("on_cancel", "one_attempt_on_cancel")),
 }

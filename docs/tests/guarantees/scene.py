@@ -5,10 +5,8 @@ import json
 import time
 from collections import Counter
 
-import psutil
-
 from alkstore_core import App
-from guarantees.hosts import PATIENCE_S, Host, wait_until_empty
+from guarantees.hosts import PATIENCE_S, Host, is_alive, wait_until_empty
 from guarantees.journal import Journal
 from guarantees.mechanisms import CONSUMERS, Measure
 
@@ -24,25 +22,27 @@ class Scene(contextlib.ExitStack):
         database: An empty database from `databases`.
         expected: The word that the page has for each probe to run. One with "overlap" holds until
             that has happened, however slow the machine is.
+        is_supervised: Whether to run the default command, or else `--processes 0`.
     """
 
-    def __init__(self, folder, database, expected):
+    def __init__(self, folder, database, expected, *, is_supervised=True):
         super().__init__()
-        self._folder, self._expected = folder, expected
-        self.database = database
+        self._folder, self._last_job = folder, 0
+        self.database, self.is_supervised = database, is_supervised
         self.journal = Journal(folder)
+        self.expected = {probe: {word} for probe, word in expected.items()}
+        """The words that each probe may show."""
         self.probes = list(expected)
         """The probes to enqueue and to check. An event can leave some out."""
         self.first = self.enter_context(Host("first", folder))
         self.second = self.enter_context(Host("second", folder))
 
-    def prepare(self, *, claim, timeout=None, is_supervised=False):
+    def prepare(self, *, claim, timeout=None):
         """Enqueue the probes, and load the workers without letting them start.
 
         Args:
             claim: The seconds for which each claim and lease lasts.
             timeout: The time limit of each probe, in seconds.
-            is_supervised: Whether the first worker has a supervisor.
         """
         database = self.database
         options = {"engine": database.engine, "url": database.url}
@@ -52,9 +52,9 @@ class Scene(contextlib.ExitStack):
         enqueuing = sender.start("enqueue", "-m", "guarantees.project.enqueue")
         # SQLite rules out Celery's default pool. Of the others, only gevent has time limits.
         pool = "prefork" if database.engine == "postgres" else "gevent" if timeout else "threads"
+        flags = [] if self.is_supervised else ["--processes=0"]
         for host in (self.first, self.second):
-            supervisor = ["--processes=1"] if is_supervised and host is self.first else []
-            host.start("alkstore", "-m", "django", "alkstore", "worker", *supervisor)
+            host.start("alkstore", "-m", "django", "alkstore", "worker", *flags)
             host.start(
                 *("celery", "-m", "celery", "--app=guarantees.project.celery_tasks", "worker"),
                 *(f"--pool={pool}", "--concurrency=1", f"--hostname={host.name}"),
@@ -66,13 +66,13 @@ class Scene(contextlib.ExitStack):
             f"UPDATE {database.jobs} SET visibility_timeout_s = {claim}, backoff_base_s = 1 "
             "WHERE queue LIKE '%outbox.%' OR queue LIKE 'handler.%'"
         )
+        self.journal.signal("enqueued")
 
     def start_first(self):
         """Start the first host, and wait until it holds the first run of every probe."""
         self._start(self.first)
         self.wait_for_entries("hold", self.probes)
-        # The prefork pool starts a task before its acknowledgement has committed.
-        wait_until_empty("Celery's acknowledgement", lambda: self._jobs("queue LIKE '%celery%'"))
+        ((self._last_job,),) = self.database.query(f"SELECT max(id) FROM {self.database.jobs}")
 
     def start_second(self):
         self._start(self.second)
@@ -94,9 +94,13 @@ class Scene(contextlib.ExitStack):
             if all(getattr(probe, key) in values for key, values in attributes.items())
         ]
 
+    def expect(self, probes, *words):
+        """Replace the cells of these probes, where the page's text makes an exception for them."""
+        self.expected |= {probe: set(words) for probe in probes}
+
     def watch_for_overlaps(self):
         """Keep the first runs going until the page's overlaps have happened, and then a while."""
-        awaited = [probe.name for probe in self.probes if self._expected[probe] == "overlap"]
+        awaited = [probe.name for probe in self.probes if "overlap" in self.expected[probe]]
 
         def remaining():
             starts = self.journal.read("start")
@@ -167,10 +171,11 @@ class Scene(contextlib.ExitStack):
             entries = self.journal.read(kind)
             return Counter((name, entry["pid"]) for name in entries for entry in entries[name])
 
-        return [name for name, pid in count("start") - count("end") if psutil.pid_exists(pid)]
+        return [name for name, pid in count("start") - count("end") if is_alive(pid)]
 
     def _unfinished_jobs(self):
-        return self._jobs("queue NOT LIKE '%schedule.%'")
-
-    def _jobs(self, condition):
-        return self.database.query(f"SELECT queue FROM {self.database.jobs} WHERE {condition}")
+        """Return the jobs that are left, except the later ones of schedules, which never end."""
+        return self.database.query(
+            f"SELECT queue FROM {self.database.jobs} "
+            f"WHERE queue NOT LIKE '%schedule.%' OR id <= {self._last_job}"
+        )

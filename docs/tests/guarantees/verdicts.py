@@ -30,27 +30,24 @@ def observe(scene):
 
 def _calls(runs, states):
     if len(runs) == 1:
-        return "dead" if states == {"failed"} else "not again" if not states else f"ended {states}"
+        return "dead" if states == {"failed"} else " and ".join(sorted(states)) or "not again"
     if states - {"succeeded"}:
         return f"ran again, and ended {states}"
     return "overlap" if any(run["overlaps"] for run in runs) else "again"
 
 
 def _writes(probe, runs, entries):
-    if probe.mechanism in CONSUMERS:
-        expected = {"before": 1}
-    elif len(runs) == 1:
-        return "was not disturbed"
-    else:
-        expected = {"before": 1, "after": 1}
-    return "once" if entries == expected else f"wrote {dict(entries)}"
+    is_consumer = probe.mechanism in CONSUMERS
+    if entries != ({"before": 1} if is_consumer else {"before": 1, "after": 1}):
+        return f"wrote {dict(entries)}"
+    return "once" if is_consumer or len(runs) > 1 else "once, without a retry"
 
 
 def _exclusion(runs):
     if any(run["overlaps"] for run in runs):
         return "overlap"
     was_retried = any(run["job"] == runs[0]["job"] for run in runs[1:])
-    return "apart" if was_retried else "was not disturbed"
+    return "apart" if was_retried else "apart, without a retry"
 
 
 def _follow_ups(probe, runs, follow_ups, states):

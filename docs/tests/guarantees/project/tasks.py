@@ -11,9 +11,10 @@ from django.db.transaction import atomic
 
 from alkstore_core import DeadJob, Fail, current_job
 from alkstore_core.django import app
+from guarantees.mechanisms import LIMITS
 from guarantees.project.ledger import book, book_async
 from guarantees.project.runs import effect, effect_async, journal, running
-from guarantees.project.settings import SCENE, TASK_OPTIONS
+from guarantees.project.settings import TASK_OPTIONS
 
 TASKS = {}
 
@@ -33,8 +34,18 @@ async def coroutine(name: str):
     await effect_async(name, current_job().id)
 
 
+async def in_to_thread(name: str):
+    await asyncio.to_thread(effect, name, current_job().id)
+
+
+async def in_sync_to_async(name: str):
+    await sync_to_async(effect, thread_sensitive=False)(name, current_job().id)
+
+
 EFFECTS = {"async": coroutine, "def": plain}
-for mechanism in ("task", "unique_key", "idempotency_key"):
+IN_THREADS = {"to_thread": in_to_thread, "sync_to_async": in_sync_to_async}
+declare("task", EFFECTS | IN_THREADS)
+for mechanism in ("unique_key", "idempotency_key"):
     declare(mechanism, EFFECTS)
 declare("one_attempt", EFFECTS, max_attempts=1)
 declare("at_most_once", EFFECTS, at_most_once=True)
@@ -109,32 +120,18 @@ declare(
 )
 
 
-async def in_to_thread(name: str):
-    await asyncio.to_thread(effect, name, current_job().id)
-
-
-async def in_sync_to_async(name: str):
-    await sync_to_async(effect, thread_sensitive=False)(name, current_job().id)
-
-
-# After a timeout, a worker waits one claim for a thread. Only the slow threads outlast that.
-PATIENT = {"visibility_timeout": 300} if SCENE["timeout"] else {}
-for mechanism, in_thread, options in [
-    ("lock", in_to_thread, {}),
-    ("group", in_sync_to_async, {}),
-    ("global_concurrency", in_to_thread, {"global_concurrency": 1}),
-]:
-    declare(mechanism, EFFECTS | {"slow_thread": in_thread}, **options)
-    declare(mechanism, {"thread": in_thread}, **options | PATIENT)
+for mechanism in LIMITS:
+    options = {mechanism: 1} if mechanism == "global_concurrency" else {}
+    declare(mechanism, EFFECTS | IN_THREADS, **options)
     declare(mechanism, {"step": with_step(plain)}, app.workflow, **options)
 
 
-@app.task(name="schedule.def", every=1, overlap=False, **TASK_OPTIONS)
+@app.task(name="schedule.def", every=1, **TASK_OPTIONS)
 def periodic():
     plain("schedule.def")
 
 
-@app.task(name="schedule.async", every=1, overlap=False, **TASK_OPTIONS)
+@app.task(name="schedule.async", every=1, **TASK_OPTIONS)
 async def periodic_async():
     await coroutine("schedule.async")
 
