@@ -247,9 +247,9 @@ async def test_a_hung_job_frees_its_slot(engine, store, work, clock, hanging):
     assert [(1, 1)] == [(job.id, job.attempts) for job in await store.queue("q").jobs("processing")]
 
 
-async def outlast(clock, timeout, claim):
+async def outlast(clock, limit, claim):
     """Advance past a job's timeout and one claim's length, with time for each heartbeat."""
-    for seconds in (timeout, *[claim // 6] * 6):
+    for seconds in (limit, *[claim // 6] * 6):
         await clock.advance(seconds)
         await eventually(lambda: True)
 
