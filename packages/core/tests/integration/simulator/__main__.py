@@ -21,7 +21,7 @@ from .consumers.generating import CONSUMERS, generate_consumers
 from .conversations.generating import TALK, generate_conversations
 from .databases import DATABASES
 from .determinism import real_time
-from .episodes import EPISODES, with_episodes
+from .episodes import EPISODES, with_blocked_loops, with_episodes
 from .failovers import SHARE, with_failovers
 from .holds import code, releases
 from .job_logs import with_logs
@@ -37,6 +37,7 @@ def parse(arguments=None):
     parser = argparse.ArgumentParser(prog="simulator", description=__doc__)
     add = parser.add_argument
     features = [*FEATURES, *EPISODES, "unsaved_races", "strict", "switch", "holds", "logs"]
+    features.append("blocked_loops")
     add("--engine", choices=DATABASES, default="mem")
     add("--seed", type=int, help="the first seed (default: a random one)")
     add("--count", type=int, help="how many seeds to run (default: 1 if --seed is given)")
@@ -89,6 +90,8 @@ def scenario_of(seed, options):
     scenario = draw(seed, options.without, options.always)
     if draw is generate:
         scenario = with_episodes(scenario, options.without, options.always)
+    if draw in {generate, generate_conversations, generate_consumers}:
+        scenario = with_blocked_loops(scenario, options.without, options.always)
     may_log = draw in {generate, generate_burst, generate_branching}
     scenario = with_logs(scenario, options.without, options.always) if may_log else scenario
     share = 1 if options.failovers or options.restarts else SHARE * (options.seed is None)
@@ -96,6 +99,7 @@ def scenario_of(seed, options):
 
 
 def _show(scenario, violations, log, *, with_source):
+    log = log if with_source else log[:300]
     pprint.pp(scenario, width=100, compact=True)
     with_source = with_source and not {TALK, CONSUMERS} & scenario["tasks"].keys()  # No source.
     for release in scenario.get("releases", ()) if with_source else ():
@@ -104,7 +108,7 @@ def _show(scenario, violations, log, *, with_source):
         scenario["tasks"].items() if with_source and "releases" not in scenario else ()
     ):
         print(*dict.fromkeys(source_of(name, task, version) for version in (1, 2)), sep="\n")
-    print(*log[:300], *(f"{promise}: {text}" for promise, text in violations[:5]), sep="\n")
+    print(*log, *(f"{promise}: {text}" for promise, text in violations[:5]), sep="\n")
 
 
 def _report(scenario, promise, runner, options):

@@ -6,6 +6,7 @@ import math
 from alkstore_core.support.stored_names import SENT_HEADER
 
 from .check_logs import was_rejected_check
+from .check_overlaps import is_only_late
 from .check_starts import is_refusal
 from .history import VISIBILITY_S
 from .model import retry_delays
@@ -44,9 +45,9 @@ def _unused(history, job, claim):
     allowed = {None, "release", "refund"}
     if claim.has_typo and history.is_sound(claim):
         allowed = {"release"}
-    if history.may_be_cancelled(job, claim.settled):
+    if history.may_be_cancelled(job, claim.settled) or history.late_successes(job):
         allowed.add("ack")
-    if "unique_key" in job.options or not history.is_sound(claim) or job.has_hung:
+    if "unique_key" in job.options or not history.is_sound(claim):
         allowed |= {"dead", "retry"}
     if is_refusal(claim):
         allowed.add("dead")  # `check_starts` checks the cause.
@@ -57,15 +58,15 @@ def _outcome(history, job, claim):
     run, options, saved = claim.run, history.options(job), claim.settlement
     if saved is None or history.may_be_cancelled(job, claim.settled):
         return None
-    is_single = options.get("at_most_once")
+    is_single = options.get("at_most_once", False)
     failure = "dead" if is_single or run.attempt >= options.get("max_attempts", 3) else "retry"
     kind = run.calls[-1].outcome if run.calls and not run.entered else None
     overtime = run.ended - run.began - options.get("timeout", math.inf)
     if claim.worker.grace_ends < claim.settled:
-        is_cut = run.ended > claim.worker.grace_ends + 0.009 and overtime < -0.1
-        is_wrong = is_cut and not run.is_plain and saved.action not in {"release", "refund"}
-        return is_wrong and run.ending == "interrupted" and "lost an attempt to a shutdown"
-    if overtime > -0.02 and kind and history.is_sound(claim):
+        return _outcome_of_shutdown(history, job, claim)
+    if is_only_late(history, run) and history.is_sound(claim):
+        expected, kind = "ack", None
+    elif overtime > -0.02 and kind and history.is_sound(claim):
         expected, kind = failure, "timeout"
     elif run.is_disturbed or run.ending in {"interrupted", "rejected"}:
         return None
@@ -82,6 +83,19 @@ def _outcome(history, job, claim):
     if saved.action != expected:
         return f"{run.ending}, but ended with {saved.action} instead of {expected}"
     return _delay_and_error(options, kind, claim)
+
+
+def _outcome_of_shutdown(history, job, claim):
+    """A shutdown gives the attempt back, unless the job may start only once."""
+    run, options, saved = claim.run, history.options(job), claim.settlement
+    overtime = run.ended - run.began - options.get("timeout", math.inf)
+    is_single = options.get("at_most_once", False)
+    is_cut = run.ended > claim.worker.grace_ends + 0.009 and overtime < -0.1
+    is_strict = claim.worker.version in history.scenario["tasks"][job.task].get("strict", ())
+    is_only = is_single or (options.get("max_attempts") == 1 and not is_strict)
+    allowed = {"release", "refund", *["dead"] * is_only}  # `check_overlaps` checks the starts.
+    is_wrong = is_cut and not run.is_plain and saved.action not in allowed
+    return is_wrong and run.ending == "interrupted" and "lost an attempt to a shutdown"
 
 
 def _delay_and_error(options, kind, claim):
@@ -113,14 +127,14 @@ def _interruption(history, job, claim):
 
 
 def _turn(history, _job, claim):
-    """An interrupted job keeps its claim until its thread returns, or one claim's time is over."""
-    if not (end := history.turn_ends(claim.run)):
+    """A job keeps its claim until its code has returned, and no longer."""
+    end = claim.run.busy_until
+    if claim.settled < end and claim.action != "refund" and not claim.run.may_be_lost:
+        return f"ended {end - claim.settled:.2f} s before its code did"
+    if claim.run.ended == end or not claim.settlement or not history.is_sound(claim):
         return None
-    if claim.settled < end:
-        return f"ended {end - claim.settled:.2f} s before its turn did"
-    is_calm = history.is_calm(end, claim.settled, claim.worker)
-    late = history.unlocked_seconds(end, claim.settled) if claim.settlement else 0
-    return is_calm and late > history.margin and f"kept its turn {late:.2f} s too long"
+    late = history.unlocked_seconds(end, claim.settled)
+    return late > history.margin and f"kept its claim {late:.2f} s too long"
 
 
 def _isolation(history, job, claim):
@@ -141,7 +155,7 @@ def _isolation(history, job, claim):
         str(each.run.job)
         for each in history.all_claims
         if each.worker is claim.worker and each is not claim and each.run and each.is_saved
-        if each.started < run.ended and run.began < each.run.ended
+        if each.started < run.ended and run.began < min(each.run.ended, history.hangs_at(each.run))
         if run.began - each.started < 30 - history.margin  # It waits no longer for running jobs.
         if each.started < resumed or _is_isolated(each)  # "The pause lasts 60 seconds at most."
     ]

@@ -45,13 +45,12 @@ def _may_have_lost_key(history, claim):
 
 
 def _carries_on(history):
-    """A new epoch alone does not make a worker abandon a claim, as a hung thread does."""
+    """A new epoch alone does not make a worker abandon a claim."""
     for ref, claims in history.claims.items():
         for claim, later in itertools.pairwise(claims):
             if claim.settlement or not any(claim.began < at < later.began for at in history.epochs):
                 continue
-            has_hung = claim.run and "timeout" in history.options(claim.run.job)
-            if history.is_calm(claim.began, later.began, claim.worker) and not has_hung:
+            if history.is_calm(claim.began, later.began, claim.worker):
                 yield "carries on", f"{claim.worker} abandoned {history.jobs.get(ref, ref)}"
 
 

@@ -27,6 +27,7 @@ def check_finished(history):
     for job in history.jobs.values():
         rows = [row for row in history.kept if row["ref"] == job.id]
         has_ended = job.state not in {"dead", "live"} and (job.runs or job.enqueue.answer)
+        has_ended = has_ended and not history.may_be_merged(job)
         is_kept = bool(has_ended and history.scenario.get("keeps") and not job.is_deleted)
         if len(rows) != is_kept and (rows or not _lacks_options(history, job)):
             yield "kept", f"{job} is {job.state}, and was kept {len(rows)} times"
@@ -35,7 +36,7 @@ def check_finished(history):
                 is_explained = history.may_be_cancelled(job)
             else:
                 is_explained = bool(history.results_of(job))
-                last = history.claims[job.id][-1].row
+                last = (history.late_successes(job) or history.claims[job.id])[-1].row
                 is_explained &= (row["attempts"], row["worker"], row["priority"], row["error"]) == (
                     last.attempts,
                     last.worker_id,

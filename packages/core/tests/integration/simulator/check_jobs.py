@@ -8,7 +8,8 @@ import math
 from collections import Counter
 
 from .check_last_cancels import must_be_cancelled
-from .check_starts import explains_death
+from .check_overlaps import is_only_late
+from .check_starts import ONE_START, explains_death
 from .model import RETRY_DELAY_S, Model, walk
 from .process import KEEP_S
 
@@ -47,7 +48,7 @@ def _ending(history, job):
     returned = history.results_of(job)
     if job.state in {"dead", "live"} or job.is_deleted or history.may_be_cancelled(job):
         return
-    if job.root and job.state == "unknown":
+    if job.state == "unknown" and (job.root or history.may_be_merged(job)):
         return  # A redrive of its parent replaces a dead child.
     if job.state not in {"succeeded", "unknown"} or not returned:
         yield "lost", f"{job} is {job.state}, and {len(returned)} runs returned"
@@ -77,6 +78,7 @@ def _deaths(history, job):
             history.may_reject(job, error)
             or history.died_of_loss(job, error)
             or explains_death(history, job, error)
+            or (is_troubled and ONE_START in error)
             or (is_scripted and any(run.ending == "raised" for run in runs))
             or (is_troubled and any(text in error for text in _LOST_CLAIM))
             or (is_troubled and "DatabaseError" in error and _uses_database(history, job))
@@ -95,14 +97,12 @@ def _uses_database(history, job):
 
 
 def _repeats(history, job):
-    """A job has one run at a time, and none after it has returned, unless it lost its claim."""
+    """A job does not run after it has returned, even late, unless a fault has lost that success."""
     for run, later in itertools.combinations(job.runs, 2):
-        if run.is_disturbed or later.is_disturbed:
-            continue
-        if run.ending == "returned":
+        has_succeeded = is_only_late(history, run) and history.is_sound(run.claim)
+        has_succeeded |= run.ending == "returned" and not run.is_disturbed
+        if has_succeeded and not later.may_be_lost:
             yield "runs after returning", f"{job} returned, and ran again"
-        elif later.began < run.ended:
-            yield "overlapping runs", f"{job} ran twice at once"
 
 
 def _attempts(history, job):
@@ -190,7 +190,7 @@ def _waiters(history, job):
     """A caller of `result` learns of the job's end at once, and not before."""
     ends = [run.claim for run in job.runs if run.claim.action in {"ack", "dead"}]
     is_kept = history.options(job).get("keep_result", True)
-    if job.awaited and ends and is_kept and not (history.was_touched(job) or job.has_hung):
+    if job.awaited and ends and is_kept and not history.was_touched(job):
         late = job.awaited.ended - ends[0].settled
         is_wrong = ends[0].action != job.awaited.answer or not 0 < late < 0.5
         if is_wrong and not (job.was_redriven(0, ends[0].settled + 0.5) or job.cancels):

@@ -46,7 +46,7 @@ def _stays(job):
 def _sound_runs(history):
     for job in history.jobs.values():
         for run in job.runs:
-            if (not run.is_disturbed or history.turn_ends(run)) and run.began < history.ended:
+            if not run.may_be_lost and run.began < history.ended:
                 yield run, history.options(job)
 
 
@@ -65,10 +65,10 @@ def _concurrency(history):
             f"lock {options.get('lock')}": "lock" in options,
             f"group {options.get('group')}": "group" in options and _group_limit(history, options),
         }
-        # A shared limit also covers a step that is still running after the function has ended.
-        has_thread = any(node.get("in_thread") for node in history.body(run.job))
-        held = max(run.ended, history.turn_ends(run)) if has_thread else run.busy_until
-        for each, ended in ((limits, run.ended), (shared_limits, held)):
+        # A hung job gives up its slot, but keeps its place in the limits that workers share.
+        slot_ends = min(run.ended, history.hangs_at(run))
+        own_limits = {} if run.is_disturbed and not history.is_sound(run.claim) else limits
+        for each, ended in ((own_limits, slot_ends), (shared_limits, run.busy_until)):
             for name, limit in each.items():
                 if limit:
                     shares[name, limit].append((run, ended))

@@ -11,7 +11,7 @@ from .loop import PROCESS
 from .model import COORDINATED, ancestors, has_unsaved_race, is_opaque, stored_name, walk
 
 _OF_FAILURES = {"job.dead", "job.failed", "step.failed"}
-_OF_TIMEOUTS = {"job.left_running", "job.hung", "job.raised_late", "job.lost", "settling.late"}
+_OF_TIMEOUTS = {"job.left_running", "job.raised_late", "job.lost", "settling.late"}
 _OF_TIMEOUTS |= {"thread.raised_late", "jobs.unsettled"}
 _OF_FAILOVERS = {"epoch.changed", "job.commits_lost"}
 """`check_failovers` checks these."""
@@ -20,8 +20,9 @@ _OF_CLAIMS = {
     "branch.failed": lambda _, claim: claim.run and claim.run.branches and claim.run.parked,
     "branch.left": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
     "branch.paced": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
-    "job.starts_again": lambda history, claim: (
-        claim.row.max_attempts == 1 and "at_most_once" not in history.task_options(claim.task)
+    "job.saved_late": lambda history, claim: claim.action == "ack" and not history.is_sound(claim),
+    "job.hung": lambda history, claim: (
+        claim.run and history.hangs_at(claim.run) < claim.run.busy_until
     ),
     "job.cancelled_after_start": lambda history, claim: (
         "at_most_once" in history.task_options(claim.task)
@@ -199,7 +200,10 @@ def _failures(history, claim):
     calls = [call for call in calls if not any(0 <= call.ended - at < 0.01 for at in others)]
     names = [call.name for call in calls if call.name in run.entered]
     failed = sorted(stored_name(history.body(run.job), name) for name in names)
-    if steps != failed and not (run.is_disturbed or history.may_be_cancelled(run.job)):
+    # A step that has left only its marker fails in the next run, without a call.
+    is_marked = any(each.is_disturbed for each in run.job.runs if each.began < run.began)
+    is_marked &= not Counter(failed) - Counter(steps)
+    if steps != failed and not (is_marked or run.is_disturbed or history.may_be_cancelled(run.job)):
         yield "failure log", f"{failed} of {run.job} failed, but it logged {steps}"
 
 

@@ -5,6 +5,7 @@ Each function returns what is wrong with an outcome, or something false.
 
 import math
 
+from .check_starts import ONE_START
 from .model import forks_around, signal_of
 
 _ERROR_TYPES = {"error": "ServiceError", "other": "LookupError", "database": "DatabaseError"}
@@ -32,6 +33,10 @@ def _step(workflow, name, seen, _run):
         is_own = seen.value.startswith("ServiceError") and any(call.has_failed for call in calls)
         return not is_own and "it did not raise that"
     is_touched = workflow.history.was_touched(job, before=seen.at)
+    if ONE_START in seen.value:
+        may_be_cut = is_touched or any(each.is_disturbed for each in job.runs) or job.cancels
+        is_due = may_be_cut and options.get("max_attempts") == 1
+        return not is_due and "nothing ended its only attempt"
     if node["do"] == "transaction" and is_touched:
         return None  # The failure of a transaction's own statements uses an attempt.
     fatal = {"fail", "other", "database"} if options.get("retry_on") else {"fail"}

@@ -85,7 +85,10 @@ class _Moment:
         if any(each.began < at < each.ended for each in history.transactions_on(row)):
             yield RECOVERY_S
         if claim in self._valid:
-            if not history.is_calm(claim.began, at, claim.worker):
+            # A worker does not wait for a hung job, so that job ends with its process.
+            is_left = claim.run and history.hangs_at(claim.run) < min(claim.run.busy_until, at)
+            is_left = is_left and claim.worker.ended < at
+            if is_left or not history.is_calm(claim.began, at, claim.worker):
                 yield POLL_S
             elif claim in self._busy and claim.run and at < claim.run.busy_until + SNAPSHOT_S:
                 yield POLL_S if claim.run.is_disturbed else 0

@@ -170,7 +170,7 @@ async def check_details(world):
         is_known = job.state == "dead" or history.options(job).get("keep_result", True)
         if job.state not in {"succeeded", "dead"} or not (claims and is_known):
             continue
-        if history.was_touched(job) or history.may_be_cancelled(job) or job.has_hung:
+        if history.was_touched(job) or history.may_be_cancelled(job):
             continue
         counts[job.task] += 1
         if counts[job.task] > _SAMPLE or claims[-1].action not in {"ack", "dead"}:

@@ -4,6 +4,7 @@ import itertools
 import math
 
 ALREADY_STARTED = "the job had already started"
+ONE_START = "max_attempts=1 forbids another start"
 ASKED_TO_WAIT = "the job asked to wait or run later"
 
 

@@ -9,7 +9,7 @@ import random
 from .engine import OUTAGES
 from .programs import Programs
 
-EPISODES = ("at_most_once", "last_cancels", "executor_calls")
+EPISODES = ("at_most_once", "last_cancels", "executor_calls", "late_threads")
 SHARE = 0.25
 """The share of the seeds that have each kind."""
 FIRST_SEED = 10_000
@@ -33,6 +33,17 @@ def with_episodes(scenario, without=(), always=()):
         if rng := stream_of(kind, scenario["seed"], without, always):
             at = rng.randint(0, len(events))
             events[at:at] = getattr(_Episode(rng, scenario, without), kind)()
+    return scenario
+
+
+def with_blocked_loops(scenario, without=(), always=()):
+    """Block event loops, mostly for longer than a claim or lease lasts."""
+    if rng := stream_of("blocked_loops", scenario["seed"], without, always):
+        events = scenario["events"]
+        for _ in range(rng.randint(2, 4)):
+            event = {"do": "block", "worker": rng.randrange(3), "after": rng.choice([0.05, 0.5])}
+            event["seconds"] = rng.choice([2, 9, 14, 35])
+            events.insert(rng.randint(min(len(events), 1), len(events)), event)
     return scenario
 
 
@@ -93,6 +104,26 @@ class _Episode:
         if "timeout" not in task["options"] or rng.random() < 0.3:
             events.append({"do": "cancel", "job": "e0", "aims": True, "watches": True})
         return self._allowed(events)
+
+    def late_threads(self):
+        """Let plain functions and steps outlast a timeout, a claim or a worker that has stopped."""
+        rng = self._rng
+        turn, attempts = rng.choice([*_TURNS, {}]), rng.randint(1, 3)
+        limit = rng.choice([{"timeout": 2}, {}])
+        task = self._add("slow", [3, 11, 11, 25], max_attempts=attempts, **limit)
+        task["plain"], task["options"]["interrupt"] = rng.random() < 0.8, False
+        if rng.random() < 0.5:
+            step = {"do": "step", "name": "step1", "plain": True, "takes": rng.choice([3, 11, 25])}
+            using = [{"timeout": 1}, {"max_attempts": 1}, {"timeout": 1, "max_attempts": 1}]
+            step |= rng.choice([{}, *({"using": each} for each in using)])
+            task["plain"], task["body"] = False, [step | rng.choice([{}, {}, {"fails": "once"}])]
+            task |= rng.choice([{}, {"strict": [1, 2]}])
+        events = [
+            {"do": "enqueue", "job": key, "task": "slow", "options": turn} for key in ("s0", "s1")
+        ]
+        fault = self._fault(rng.choice(["stop", "stop", "outage", "jump", "jump", "kill", "wait"]))
+        fault |= {"job": "s0", "aims": True, "after": 0.3, "seconds": 9, "lingers": True}
+        return self._allowed([*events, fault])
 
     def _add(self, name, durations, **options):
         task = self._scenario["tasks"][name] = self._programs.task(is_workflow=False)

@@ -34,6 +34,8 @@ class Trouble(NamedTuple):
     """When the retries that it has caused are over."""
     is_fatal: bool
     """Whether it may end any claim at once, as a kill or a clock jump does."""
+    keeps_claims: bool = False
+    """Whether the claims of running code must outlast it, as with a blocked loop or a shutdown."""
 
 
 @dataclass(eq=False)
@@ -156,7 +158,9 @@ class Run:
     seen: dict[str, Seen] = field(default_factory=dict)
     calls: list[Call] = field(default_factory=list)
     is_disturbed: bool = False
-    """Whether a fault may have cost it its claim. `History.finish` sets this."""
+    """Whether a fault or its timeout may have changed its outcome. `History.finish` sets this."""
+    may_be_lost: bool = False
+    """Whether a fault may have cost it its claim while its code ran."""
 
     @property
     def waits(self):
@@ -237,11 +241,6 @@ class Job:
     def calls(self):
         """The calls of all its runs."""
         return [call for run in self.runs for call in run.calls]
-
-    @property
-    def has_hung(self):
-        """Whether one of its threads has outlived its claim."""
-        return any(run.is_plain and not run.claim.is_saved for run in self.runs)
 
     def was_redriven(self, after, before):
         """Return whether the job or its root may have been redriven between two times."""

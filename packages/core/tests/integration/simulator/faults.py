@@ -26,7 +26,7 @@ class Faults:
 
     async def stop(self, event):
         for worker in self._workers(event):
-            self._world.in_background(worker.stop())
+            self._world.in_background(worker.stop(lingers=event.get("lingers", False)))
             await asyncio.sleep(0)
             self._world.start_worker(worker.options)
 
@@ -100,6 +100,10 @@ class Faults:
     async def freeze(self, event):
         for worker in self._workers(event):
             worker.freeze(event.get("seconds", 2))
+
+    async def block(self, event):
+        for worker in self._workers(event):
+            worker.block(event.get("seconds", 2))
 
     async def outage(self, event):
         for worker in self._workers(event) if "worker" in event else self._world.workers:

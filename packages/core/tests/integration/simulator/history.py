@@ -160,12 +160,12 @@ class History:
         """Return the seconds between two times in which a write did not have to wait its turn."""
         return ended - began - sum(max(min(b, ended) - max(a, began), 0) for a, b in self.locked)
 
-    def add_trouble(self, worker, began, ended, *, is_fatal=False):
+    def add_trouble(self, worker, began, ended, *, is_fatal=False, keeps_claims=False):
         """Record a fault. Retries back off, also from one fault to the next."""
         own = (each for each in self.troubles if worker is None or each.worker in {None, worker})
         since = min([began, *(each.began for each in own if each.recovered > began)])
         recovered = ended + min(2 * (ended - since) + 1, BACK_AT_WORK_S)
-        self.troubles.append(Trouble(worker, began, ended, recovered, is_fatal))
+        self.troubles.append(Trouble(worker, began, ended, recovered, is_fatal, keeps_claims))
 
     @property
     def went_back(self):
@@ -212,6 +212,11 @@ class History:
             return True
         is_changed = "arguments differ" in error or _is_false_move(self.body(job), error)
         return is_changed and self.has_new_code(job)
+
+    def is_workflow(self, job):
+        """Return whether a job's task has anything but plain work and `once`."""
+        kinds = {node["do"] for node in self.body(job)}
+        return self.follows_rules(job) or not kinds <= {"work", "once"}
 
     def follows_rules(self, job):
         """Return whether a job's code follows the rules of `App.workflow`, under any decorator."""
@@ -265,16 +270,31 @@ class History:
         twins = [c.lost_run for c in lost if c.identity in {each.identity for each in kept}]
         return [run.value for run in (*job.runs, *twins) if run.ending == "returned"]
 
-    def turn_ends(self, run):
-        """Return until when an async job must keep its turn for a thread that it has left, or 0."""
-        options, nodes = self.options(run.job), self.body(run.job)
-        has_turn = options.keys() & {"lock", "group", "global_concurrency"}
-        if run.is_plain or not (has_turn and any(node.get("in_thread") for node in nodes)):
-            return 0
-        limit = run.ended + options.get("visibility_timeout", VISIBILITY_S)
-        end = min(run.busy_until, limit, run.worker.ended)
-        is_calm = not run.claim.is_lost and self.is_calm(run.claim.began, end, run.worker)
-        return end if run.ended < end and is_calm else 0
+    def may_be_merged(self, job):
+        """Return whether a later run may have replaced a scheduled job that has used no attempt."""
+        last = job.runs[-1].claim if job.scheduled_at is not None and job.runs else None
+        return bool(last) and last.row.attempts == 1 and last.action in {"release", "refund"}
+
+    def late_successes(self, job):
+        """Return the claims of a job whose success was saved after they had expired."""
+        return [
+            claim
+            for claim in self.claims[job.id]
+            if claim.run and claim.action == "ack"
+            for each in claim.worker.records
+            if each.event == "job.saved_late" and each.job_id == claim.row.id
+            if each.attempt == claim.row.attempts
+        ]
+
+    def hangs_at(self, run):
+        """Return the earliest time at which a worker may report a run's code as hung."""
+        options = self.options(run.job)
+        steps = (
+            each.began + self.options(run.job, each.name).get("timeout", math.inf)
+            for each in run.calls
+        )
+        due = min([run.ended, run.began + options.get("timeout", math.inf), *steps])
+        return due + options.get("visibility_timeout", VISIBILITY_S) - self.margin
 
     def is_sound(self, claim):
         """Return whether no fault happened to a worker while it had a claim."""
@@ -313,6 +333,10 @@ class History:
         for job in self.jobs.values():
             for run in job.runs:
                 run.is_disturbed = self._is_disturbed(run, options := self.options(job))
+                seconds = options.get("visibility_timeout", VISIBILITY_S)
+                run.may_be_lost = run.claim.is_lost or self.may_lose(
+                    run.worker, run.claim.began, run.busy_until, seconds
+                )
                 # A thread that has timed out unwinds at a checkpoint too, but its attempt fails.
                 is_overdue = run.ended - run.began >= options.get("timeout", math.inf) - self.margin
                 if run.ending == "suspended" and run.claim.action == "retry" and is_overdue:
@@ -320,6 +344,19 @@ class History:
                 error = run.claim.action == "dead" and run.claim.settlement.error
                 if self.may_reject(job, error) or _is_repeated_with_pacing(run):
                     run.ending = "rejected"
+
+    def may_lose(self, worker, began, ended, seconds):
+        """Return whether faults may have ended a claim or lease of `seconds` between two times."""
+        near = [
+            each
+            for each in self.troubles
+            if each.worker in {None, worker} and not each.keeps_claims
+            if each.began < ended and began < each.recovered
+        ]
+        # Retries back off, so an outage can delay a write by twice its length.
+        delay = sum(2 * (each.ended - each.began) + 0.5 for each in near if not each.is_fatal)
+        has_jumped = any(began < at < ended for at, _ in self.jumps)
+        return has_jumped or delay > seconds / 2 - 1
 
     def _is_disturbed(self, run, options):
         claim = options.get("visibility_timeout", VISIBILITY_S)

@@ -9,6 +9,7 @@ from .threads import Thread
 
 PROCESS = ContextVar("process", default=None)
 """The simulated process to which a callback, task or thread belongs."""
+IS_STAND_IN = ContextVar("is_stand_in", default=False)
 
 EPOCH = 1_700_000_000
 MAX_ITERATIONS = 400_000
@@ -36,14 +37,21 @@ class _Task(asyncio.Task):
         if (context := options.get("context")) is not None and PROCESS not in context:
             context.run(PROCESS.set, PROCESS.get())
         self.process = PROCESS.get() if context is None else context[PROCESS]
+        self.is_stand_in = IS_STAND_IN.get() if context is None else context.get(IS_STAND_IN)
         super().__init__(coro, loop=loop, **options)
 
     def __hash__(self):
         return self.number
 
 
+def _needs_loop(handle):
+    """Return whether a callback belongs to a process's event loop, and not to a thread."""
+    is_thread = isinstance(getattr(handle._callback, "__self__", None), Thread)
+    return not (is_thread or handle._context.get(IS_STAND_IN))
+
+
 class VirtualLoop(asyncio.BaseEventLoop):
-    """Jumps to the next timer when nothing is ready, and holds back halted processes.
+    """Jumps to the next timer when nothing is ready, and holds back halted or blocked processes.
 
     Futures and tasks hash by their number, so that sets of them have a reproducible order.
     """
@@ -94,8 +102,7 @@ class VirtualLoop(asyncio.BaseEventLoop):
         return future
 
     def release(self, process):
-        """Let a halted process continue."""
-        process.is_halted = False
+        """Try the callbacks again that were held back, because a freeze or a block has ended."""
         self._ready.extend(process.backlog)
         process.backlog.clear()
 
@@ -116,7 +123,7 @@ class VirtualLoop(asyncio.BaseEventLoop):
             if handle._cancelled:
                 continue
             process = handle._context.get(PROCESS)
-            if process is not None and process.is_halted:
+            if process and (process.is_halted or (process.is_blocked and _needs_loop(handle))):
                 process.backlog.append(handle)
             else:
                 handle._run()

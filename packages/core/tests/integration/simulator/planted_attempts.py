@@ -11,10 +11,15 @@ from alkstore_core.support.own_saves import note_save
 from alkstore_core.worker._loop.jobs.attempts import Attempts
 from alkstore_core.worker._loop.jobs.commits import drop_reports_of_cancelled
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
+from alkstore_core.worker._loop.jobs.kept_claims import KeptClaims
+from alkstore_core.worker._loop.jobs.late_success import save_late
 from alkstore_core.worker._loop.streams.attempts import Attempts as EventAttempts
+from alkstore_core.worker._loop.streams.dispatch import EventCalls
+from alkstore_core.worker._loop.streams.leases import Lease
 from alkstore_core.worker._tasks.execution.at_most_once import mark_start, reject_wait
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.workflows.engine.children import _collect
+from alkstore_core.worker._tasks.workflows.engine.step_calls import StepCall
 
 from .__main__ import parse, scenario_of
 from .conversations.planted import _changed
@@ -23,27 +28,54 @@ from .simulation import simulate
 
 _ONCE, _LAST = "--always at_most_once", "--always last_cancels"
 _TALK, _CALLS = f"--conversations {_LAST}", "--always executor_calls"
+_LATE = "--always late_threads"
 _SAVES, _IS_SAVED, _WAIT = "--consumers", EventAttempts._is_saved, Attempts._wait_for_calls
 BUGS = [
     # A job ignores its marker, is retried or waits after its start, or keeps an unused marker.
     ("at most once", _ONCE, 1, mark_start, "if not is_first", "if False"),
     ("dead after a start", _ONCE, 0, mark_start, "max_attempts=job.attempts", ""),
-    ("claim outcome", _ONCE, 13, reject_wait, "issubclass(type(error), Snooze)", "False"),
+    ("claim outcome", _ONCE, 13, reject_wait, "issubclass(type(decisive(error)), Snooze)", "False"),
     ("dead without a start", _ONCE, 0, TaskExecutor.with_writes, "not context.has_started", "0"),
     ("at most once", f"{_ONCE} copy", 8, copy_starts, "list(moved)", "[]"),
     # A death wins over a cancel: after a lost claim, or when its worker saves it.
     ("cancel wins", _LAST, 0, report_deaths, "ref_of(job) in cancelled", "False"),
     ("cancel wins", _LAST, 9, drop_reports_of_cancelled, "run.ref in cancelled", "False"),
-    ("cancel wins", _TALK, 1, find_late_cancels, "if ref_of(job)", "if False"),
+    ("cancel wins", _TALK, 5, find_late_cancels, "if ref_of(job)", "if False"),
     # That job loses its clean-ups, or a reader sees it fail first.
-    ("clean-up", _TALK, 1, complete_cancel, "await announce_deleted(session, (job,))", "pass"),
+    ("clean-up", _TALK, 5, complete_cancel, "await announce_deleted(session, (job,))", "pass"),
     ("cancelled status", _LAST, 0, read_status, 'live_state = "cancelled"', "pass"),
     ("cancelled result", _LAST, 0, iter_outcomes, "if ref in cancelled", "if False"),
     ("cancelled child", _LAST, 0, _collect, "records, jobs.values()", "records, ()"),
-    # A job gives up its turn while its thread runs, or keeps it without a limit.
-    ("exclusion", _CALLS, 1, _WAIT, "run.cause is Cause.TIMEOUT", "False"),
-    ("exclusion", _CALLS, 5, _WAIT, "or is_cancelled", ""),
-    ("claim turn", _CALLS, 11, _WAIT, "self._store.mark() < deadline", "True"),
+    # A job gives up its claim while its thread runs.
+    ("exclusion", _CALLS, 1, _WAIT, "await run.calls.ended()", "pass"),
+    # A worker starts a job that it still runs, or drops the success of an expired claim.
+    ("overlapping runs", _LATE, 0, Attempts._may_start, "if earlier and", "if False and"),
+    ("late success", _LATE, 0, save_late, "if run.has_succeeded", "if False"),
+    # A late return is a failure: of a task, a step or a consumer.
+    ("runs after returning", _LATE, 0, TaskExecutor.has_completed, "if self.is_async", "if True"),
+    ("late return", _LATE, 0, StepCall._until_returned, "if future.exception()", "if True"),
+    ("late return", _SAVES, 0, EventCalls._call_in_time, "limit.expired()", "self.has_timed_out"),
+    # A task or a step with one attempt starts again.
+    (
+        "one start",
+        _LATE,
+        0,
+        TaskExecutor.is_repeatable,
+        "return self.task",
+        "return 1 or self.task",
+    ),
+    ("one start", _LATE, 0, StepCall._mark_if_only, "self._is_only", "False"),
+    # Nothing renews a claim or lease while the loop is blocked, or after the worker has stopped.
+    ("overlapping runs", f"{_LATE} blocked_loops", 0, KeptClaims.is_late, "any(", "False and any("),
+    (
+        "overlapping runs",
+        _LATE,
+        0,
+        KeptClaims._kept,
+        "or is_running(run.task) or run.calls.are_running()",
+        "",
+    ),
+    ("overlapping events", f"{_SAVES} --always blocked_loops", 15, Lease.is_late, "now >", "0 >"),
     # A committed offset is not final: ever, or in an outage. Or one that was rolled back is.
     ("final save", _SAVES, 6, note_save, "if in_tx", "if False"),
     (

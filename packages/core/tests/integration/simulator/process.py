@@ -1,11 +1,13 @@
-"""One simulated process, which can be stopped, killed, frozen or cut off from its database."""
+"""One simulated process, which can be stopped, killed, frozen, blocked or cut off."""
 
 import asyncio
 import contextlib
+import math
 
 from alkstore_core import StopToken, Store
 from alkstore_core.support.native_threads import SPAWN
 from alkstore_core.worker import App, DeadJob, current_job
+from alkstore_core.worker._loop.stand_in import _StandIn
 
 from . import probe
 from .engine import FaultyEngine
@@ -26,9 +28,10 @@ class Process:
         self.version = world.version
         self.engine = FaultyEngine(database, lambda: world.latency(latency))
         self.store = Store(self.engine)
-        self.is_halted = self.is_serving = self.is_killed = False
+        self.stand_in = _StandIn()
+        self.is_halted = self.is_blocked = self.is_serving = self.is_killed = False
         self.backlog = []
-        """The callbacks that the loop has held back while the process was halted."""
+        """The callbacks that the loop has held back while the process was halted or blocked."""
         self.claims = {}
         """Its latest claim of each job, both by ref and by row id and attempt."""
         self.records = []
@@ -36,7 +39,7 @@ class Process:
         self.left_tasks = []
         self.thawed = 0
         self.options, self.task = {}, None
-        self.began = self.ended = self.grace_ends = self.exited = float("inf")
+        self.began = self.ended = self.grace_ends = self.exited = self.halted = math.inf
         self._stop = StopToken()
         self._exit = contextlib.ExitStack()
         self.number = len(world.processes)
@@ -123,8 +126,11 @@ class Process:
             "exclude_queues", []
         )
 
-    async def stop(self):
-        """Ask the worker to stop, and wait until its process has exited."""
+    async def stop(self, *, lingers=False):
+        """Ask the worker to stop, and wait until its process has exited.
+
+        A process that `lingers` has embedded the worker, and lives until its threads have ended.
+        """
         world = self.world
         world.history.note(f"{self} is told to stop")
         self.is_serving, self.ended = False, world.history.now()
@@ -133,7 +139,8 @@ class Process:
         self._stop.stop()
         await asyncio.wait([self.task], timeout=self.grace_ends - self.ended)
         if not self.task.done():
-            world.trouble(self, is_fatal=True)
+            now = world.history.now()
+            world.history.add_trouble(self, now, now, is_fatal=True, keeps_claims=True)
             await asyncio.wait([self.task], timeout=30)
         while not (self.task.done() or self.is_killed) and self.thawed + 30 > world.history.now():
             await asyncio.wait([self.task], timeout=1)  # A long freeze delays the stop.
@@ -141,8 +148,18 @@ class Process:
             world.history.violate("worker stops", f"{self} did not stop")
         await asyncio.sleep(0.001)
         tasks = (each for each in asyncio.all_tasks() if each.process is self)
-        self.left_tasks = [each.get_coro().__qualname__ for each in tasks if not _naps(each)]
+        tasks = (each for each in tasks if not (each.is_stand_in or _naps(each)))
+        self.left_tasks = [each.get_coro().__qualname__ for each in tasks]
+        self.exited = min(self.exited, world.history.now())
+        while lingers and any(each.ended == math.inf for each in self._code()):  # noqa: ASYNC110
+            await asyncio.sleep(0.1)
         self._halt()
+
+    def _code(self):
+        """Yield the runs and calls that this process has begun."""
+        for job in self.world.history.jobs.values():
+            for run in job.runs:
+                yield from (run, *run.calls) if run.worker is self else ()
 
     def kill(self):
         """End the process at once."""
@@ -154,24 +171,38 @@ class Process:
     def _halt(self):
         self.is_halted = self.is_killed = True
         self.engine.disconnect()
-        now = self.exited = min(self.exited, self.world.history.now())
-        for job in self.world.history.jobs.values():
-            for run in job.runs:
-                for each in (run, *run.calls) if run.worker is self else ():
-                    each.ended = min(each.ended, now)
+        now = self.world.history.now()
+        self.exited, self.halted = min(self.exited, now), min(self.halted, now)
+        for each in self._code():
+            each.ended = min(each.ended, now)
 
     def freeze(self, seconds):
         """Stop running the process for a while. Its transactions stay open."""
 
         def thaw():
             if not self.is_killed:
+                self.is_halted = False
                 self.world.loop.release(self)
 
         if not self.is_halted:
             self.world.history.note(f"{self} freezes for {seconds} s")
             self.world.trouble(self, seconds)
-            self.is_halted, self.thawed = True, self.world.history.now() + seconds
+            self.is_halted, self.thawed = True, max(self.thawed, self.world.history.now() + seconds)
             self.world.loop.call_later(seconds, thaw, context=outside())
+
+    def block(self, seconds):
+        """Block the event loop for a while, as a job can. The threads and the stand-in go on."""
+
+        def unblock():
+            self.is_blocked = False
+            self.world.loop.release(self)
+
+        if not self.is_blocked:
+            history, now = self.world.history, self.world.history.now()
+            history.note(f"the loop of {self} is blocked for {seconds} s")
+            history.add_trouble(self, now, now + seconds, keeps_claims=True)
+            self.is_blocked, self.thawed = True, max(self.thawed, now + seconds)
+            self.world.loop.call_later(seconds, unblock, context=outside())
 
     def cut_off(self, seconds, kind):
         """Begin one of the `OUTAGES` for this process."""

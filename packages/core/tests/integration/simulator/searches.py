@@ -206,6 +206,7 @@ class Searches:
         yield Fleet(world.client.store)
         for worker in workers:
             if not worker.is_killed:
+                worker.is_halted = False
                 world.loop.release(worker)
 
     async def _entries(self, filters):

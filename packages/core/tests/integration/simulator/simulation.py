@@ -19,6 +19,7 @@ from .check_last_cancels import check_last_cancels
 from .check_limits import check_limits
 from .check_logs import Recorder, check_logs
 from .check_outages import check_outages
+from .check_overlaps import check_overlaps
 from .check_prefetch import check_prefetch
 from .check_promptness import check_promptness
 from .check_reports import (
@@ -102,6 +103,7 @@ async def _run(world, cleans_up):
         check_admission,
         check_outages,
         check_starts,
+        check_overlaps,
         check_last_cancels,
     ]
     for check in (*checks, check_prefetch, check_claims, check_promptness, check_logs):
@@ -127,6 +129,7 @@ def _tear_down(world):
             process.engine.disconnect()
         await asyncio.sleep(0.01)
         for process in world.processes:
+            process.is_halted = process.is_blocked = False
             loop.release(process)
         for _ in range(20):
             if not (tasks := asyncio.all_tasks() - {asyncio.current_task()}):

@@ -1,7 +1,11 @@
 """Replay what a consumer and its operator did, and compare it with the stream's events."""
 
+import itertools
 import math
-from typing import NamedTuple
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from .generating import CONSUMERS
 
 
 class Fact(NamedTuple):
@@ -14,6 +18,39 @@ class Fact(NamedTuple):
     offset: int = 0
     lease: int = 0
     """The same for the calls that a process makes without losing its lock."""
+
+
+@dataclass
+class Handling:
+    """One call of a consumer's handler."""
+
+    worker: Any
+    offset: int
+    began: float
+    ended: float = math.inf
+    has_returned: bool = False
+
+
+def check_handlings(history, name, calls, facts):
+    """Check that a consumer's calls never overlap, and that a late return is a success."""
+    lease, options = history.scenario.get("lease", 30), history.scenario["tasks"][CONSUMERS][name]
+    for call, later in itertools.combinations(calls, 2):
+        ended = min(call.ended, call.worker.halted)
+        if later.began < ended and (
+            call.worker is later.worker
+            or not any(
+                history.may_lose(each.worker, each.began - lease, later.began, lease)
+                for each in (call, later)
+            )
+        ):
+            text = f"{call.worker} had offset {call.offset}, and {later.worker} {later.offset}"
+            yield "overlapping events", f"{name}: {text} at {later.began - 1000:.3f}"
+    for call, later in itertools.pairwise(calls if options["style"] == "plain" else ()):
+        is_moved = any(e.kind == "move" and call.began < e.at < later.began for e in facts)
+        is_repeated = call.has_returned and call.offset == later.offset and not is_moved
+        is_repeated &= call.worker is later.worker
+        if is_repeated and history.is_calm(call.began - lease, later.began, call.worker):
+            yield "late return", f"{name} returned for offset {call.offset}, and got it again"
 
 
 def check_consumer(name, facts, offsets, losses):

@@ -1,6 +1,9 @@
 """Apply a scenario's events and faults, then unblock every consumer as an operator would."""
 
 import asyncio
+import contextlib
+import functools
+import inspect
 import json
 import time
 from collections import Counter, defaultdict
@@ -12,7 +15,14 @@ from alkstore_core.worker import App
 from simulator.events import Events
 from simulator.process import Process
 
-from .checks import Fact, check_consumer, check_final_saves, check_saving_consumer
+from .checks import (
+    Fact,
+    Handling,
+    check_consumer,
+    check_final_saves,
+    check_handlings,
+    check_saving_consumer,
+)
 from .generating import COMMITTING, CONSUMERS
 
 STREAM = "orders"
@@ -40,6 +50,9 @@ async def run_consumers(world, _cleans_up):
         at = job.get("at") or events.inserted[row["id"]]
         events.facts[job["consumer"]].append(Fact(at, kind, job["offset"], job.get("lease", 0)))
     for name, options in events.consumers.items():
+        history.violations += check_handlings(
+            history, name, events.handlings[name], events.facts[name]
+        )
         losses = history.losses if "dead_letter" in options else ()
         if options["style"] in COMMITTING:
             losses = (
@@ -76,6 +89,7 @@ class _Events(Events):
         super().__init__(world)
         self.consumers = world.scenario["tasks"][CONSUMERS]
         self.facts = defaultdict(list)
+        self.handlings = defaultdict(list)
         self.published = {}
         """The fate of each event, by its offset."""
         self.inserted = {}
@@ -110,8 +124,33 @@ class _Events(Events):
             declare = app.consumer(
                 STREAM, name, lease=self._world.scenario.get("lease", 30), **given
             )
-            declare(self._handler(process, name))
+            declare(self._timed(process, name, self._handler(process, name)))
         return app
+
+    def _timed(self, process, name, handler):
+        """Wrap a handler, to record when each call begins and ends."""
+
+        @contextlib.contextmanager
+        def timing(event):
+            self.handlings[name].append(call := Handling(process, event.offset, now()))
+            try:
+                yield
+                call.has_returned = True
+            finally:
+                call.ended = now()
+
+        async def timed(fate, event, *args, **kwargs):
+            with timing(event):
+                await handler(fate, event, *args, **kwargs)
+
+        def timed_plain(fate, event):
+            with timing(event):
+                handler(fate, event)
+
+        now = self._history.now
+        return functools.wraps(handler)(
+            timed if inspect.iscoroutinefunction(handler) else timed_plain
+        )
 
     def _handler(self, process, name):
         style = self.consumers[name]["style"]

@@ -43,11 +43,12 @@ def _overtaking(history, clean_up):
 
 
 def _may_look_killed(history, run, before):
-    """Return whether faults may have cost a run its claim or its leases before a time."""
+    """Return whether faults may have cost a run its claim before a time."""
     lost = 0
     for each in history.troubles:
         if (
             each.worker in {None, run.worker}
+            and not each.keeps_claims
             and run.claim.began <= each.ended
             and each.began < before
         ):

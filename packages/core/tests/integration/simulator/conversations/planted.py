@@ -17,14 +17,13 @@ from alkstore_core._state.flows.unread import report_signals
 from alkstore_core._state.unique import find_holder
 from alkstore_core.tasks._refs.chains import Chain
 from alkstore_core.tasks._refs.keyed_messages import KeyedMessage
+from alkstore_core.worker._loop.jobs.attempts import Attempts
 from alkstore_core.worker._tasks.admission.clean_up_gate import CleanUpGate
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.receivers import Receivers
-from alkstore_core.worker._tasks.strays import Strays
 from alkstore_core.worker._tasks.workflows.engine.clean_ups import Leftovers
 from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
 from alkstore_core.worker._tasks.workflows.engine.messages import _take
-from alkstore_core.worker._tasks.workflows.engine.step_calls import _run
 from alkstore_core.worker._tasks.workflows.strict.dropped_messages import with_dropped
 from alkstore_core.worker._tasks.workflows.strict.past import Past
 from simulator.databases import Memory
@@ -50,15 +49,12 @@ BUGS = [
     ("clean-up", 20, Conversation._writes, "stored.value == value", "'cancel' in key"),
     # All names share one clean-up.
     ("clean-up", 34, Conversation.set_clean_up, ".ref, name)", ".ref)"),
-    # It does not wait: at all, for a step's thread, for a plain function, or for a running child.
+    # It does not wait: at all, for a step's thread, or for a running child.
     ("early clean-up", 27, CleanUpGate.too_early, "work = search", "work = None and search"),
-    ("early clean-up", 27, _run, "if host.strays", "if False"),
-    ("early clean-up", 240, TaskExecutor._plain, "if may_be_undone", "if False and may_be_undone"),
+    ("early clean-up", 27, Attempts._wait_for_calls, "await run.calls.ended()", "pass"),
     ("early clean-up", 153, unstopped_child_records, "in jobs", "in ()"),
     # It does not wait for a predecessor's thread.
     ("early clean-up", 330, clean_up_jobs, ", inbox_of(cancelled)", ""),
-    # The lease of a thread that has returned is left to expire.
-    ("late clean-up", 53, Strays._update, "in ended for", "in () for"),
     # A cancel makes no request for the chain, or a successor does not look for it.
     ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
     ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None", "False"),
