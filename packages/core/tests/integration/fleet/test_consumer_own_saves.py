@@ -352,7 +352,7 @@ async def test_the_end_of_the_grace_period_ends_the_wait_for_an_answer(desk, ref
 
 @pytest.mark.parametrize("kind", ["async", "plain"])
 async def test_a_timeout_after_the_commit_is_final(desk, clock, caplog, kind):
-    """The next event still waits for a plain function to return."""
+    """The next event waits for a plain function, which has succeeded when it returns."""
     loop = asyncio.get_running_loop()
     gate = desk.gates[1] = asyncio.Event()
     handle = saving(desk, "commit")
@@ -365,12 +365,13 @@ async def test_a_timeout_after_the_commit_is_final(desk, clock, caplog, kind):
         await until(lambda: desk.tried)
         await wait_out(clock, 5)
         if kind == "plain":
-            await until(lambda: "cannot be cancelled" in caplog.text)
+            await until(lambda: "waiting for its thread" in caplog.text)
             assert desk.tried == [1]
             gate.set()
         await until(lambda: 2 in desk.handled)
     assert desk.tried == [1, 2]
-    assert [type(error) for error in errors_after_commit(caplog)] == [TimeoutError]
+    errors = [type(error) for error in errors_after_commit(caplog)]
+    assert errors == ([TimeoutError] if kind == "async" else [])
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)

@@ -155,9 +155,8 @@ async def test_a_functions_own_error_is_kept_under_a_timeout(desk):
 
 
 @in_memory
-@pytest.mark.parametrize("returns", [True, False])
-async def test_a_plain_function_is_awaited_for_one_more_lease(desk, store, clock, caplog, returns):
-    """Later events wait for a thread that has timed out, but not for longer than the lease."""
+async def test_a_plain_function_is_awaited_until_it_returns(desk, store, clock, caplog):
+    """Later events and a pause wait for a thread that has timed out, even for several leases."""
     release, calls = threading.Event(), []
 
     def handler(number: int):
@@ -172,30 +171,26 @@ async def test_a_plain_function_is_awaited_for_one_more_lease(desk, store, clock
             await until(lambda: calls)
             await wait_out(clock, 7)
             await desk.reaches(state="failing")
-            if returns:
-                release.set()
-            else:
-                for due in (93, 100, 100):
-                    await wait_out(clock, due)
-                assert [1] == calls
-                await clock.advance(7)
-            await until(lambda: 2 in calls)
-            assert ([1, "returned", 2] if returns else [1, 2]) == calls
+            for due in (93, *[100] * 6):
+                await wait_out(clock, due)
             await desk.fleet.pause_consumer("orders", "ledger")
-            if not returns:
-                with pytest.raises(InvalidArgument, match="has not paused"):
-                    await desk.fleet.move_consumer("orders", "ledger", "start", timeout=0.3)
-                release.set()
+            with pytest.raises(InvalidArgument, match="has not paused"):
+                await desk.fleet.move_consumer("orders", "ledger", "start", timeout=0.3)
+            assert [1] == calls
+            release.set()
             await desk.reaches(state="paused")
+            await desk.fleet.resume_consumer("orders", "ledger")
+            await until(lambda: 2 in calls)
+        assert [1, "returned", 2] == calls
         assert [] == await store.locks()
-        assert "a plain function cannot be cancelled" in caplog.text
+        assert "waiting for its thread" in caplog.text
     finally:
         release.set()
 
 
 @in_memory
-async def test_a_hung_function_does_not_keep_a_consumer_from_its_lock(desk, store, clock, caplog):
-    """After losing its lock, a consumer waits for the thread no longer than its timeout."""
+async def test_a_consumer_that_lost_its_lock_waits_for_its_thread(desk, store, clock, caplog):
+    """It does not take the lock again while the function runs, however long that is."""
     release, calls = threading.Event(), []
 
     def handler(number: int):
@@ -211,14 +206,20 @@ async def test_a_hung_function_does_not_keep_a_consumer_from_its_lock(desk, stor
             await desk.fleet.release_lock(lock.name, lock.token)
             await wait_out(clock, 10)
             await until(lambda: "lost its lock" in caplog.text)
-            # The timeout counts from the moment at which the holder's own tasks end.
             await until(lambda: "report state" not in {t.get_name() for t in asyncio.all_tasks()})
             await until(lambda: len(clock._sleepers) == 1)  # Only the standby's poll is left.
-            await wait_out(clock, 10)
+            for _ in range(6):
+                await wait_out(clock, 10)
             await sleeps_until(clock, clock.now() + 10)
-            assert [1] == calls
-            await clock.advance(10)
-            await until(lambda: calls == [1, 1, 2])
+            assert ([1], []) == (calls, await store.locks())
+            release.set()
+
+            async def has_caught_up():
+                await clock.advance(1)
+                return 2 in calls
+
+            await until(has_caught_up)
+        assert [1, 1, 2] == calls
     finally:
         release.set()
 
