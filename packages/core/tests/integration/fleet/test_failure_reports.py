@@ -6,7 +6,7 @@ import os
 import platform
 import threading
 from collections import defaultdict
-from unittest.mock import Mock, patch
+from unittest.mock import AsyncMock, Mock, patch
 
 import pytest
 from fleet_rig import START, running
@@ -29,6 +29,7 @@ from alkstore_core._store.records import Records
 from alkstore_core._supervisor.process import Report
 from alkstore_core._supervisor.recovery import recover
 from alkstore_core.worker import Worker
+from alkstore_core.worker._loop.jobs import late_success
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
 from alkstore_core.worker._loop.reporting import reporter
 from alkstore_core.worker._loop.reporting.setbacks import RecentCounts, Setbacks
@@ -234,10 +235,11 @@ async def test_requested_retries_are_a_warning_if_the_task_used_to_succeed(site,
 @in_memory
 @pytest.mark.parametrize("noticed", ["by the heartbeat", "at the commit"])
 async def test_jobs_that_keep_losing_their_claims_are_failing(site, noticed, monkeypatch):
-    """A job that blocks the event loop returns before any heartbeat, but has not succeeded."""
+    """A job that returns after another worker has claimed it has not succeeded."""
     ends = []
     if noticed == "at the commit":
         monkeypatch.setattr(Heartbeat, "run", lambda _: asyncio.Event().wait())
+        monkeypatch.setattr(late_success, "_save", AsyncMock(return_value=False))
 
     @site.app.task(name="t", visibility_timeout=30, max_attempts=99, concurrency=1)
     async def task() -> None:
@@ -254,28 +256,29 @@ async def test_jobs_that_keep_losing_their_claims_are_failing(site, noticed, mon
         await until(lambda: len(ends) == 6)
     assert await counts(site) == (0, 5)
     found = (await warnings(site))["queue.failing"]
-    assert ("claim expired" in found.detail, "event loop" in found.advice) == (True, True)
+    assert ("claim expired" in found.detail, "heartbeats" in found.advice) == (True, True)
 
 
 @in_memory
-async def test_a_thread_that_outlives_its_timeout_and_claim_fails_once(site):
-    """It counts while it still hangs, and not again when it returns."""
+async def test_a_thread_that_hangs_and_then_raises_fails_once(site, caplog):
+    """It counts only when it ends, because it would have succeeded by returning."""
     end = threading.Event()
 
     @site.app.task(name="t", visibility_timeout=30, timeout=5, max_attempts=1)
     def task() -> None:
         site.call()
         end.wait(60)
+        raise ConnectionError
 
-    async def has_failed():
+    async def is_hung():
         await site.clock.advance(5)
-        return await counts(site) == (0, 1)
+        return "is hung" in caplog.text
 
     await task.enqueue()
     await site.start()
     await site.called(1)
-    await until(has_failed)
-    await site.clock.advance(30)
+    await until(is_hung)
+    assert await counts(site) == (0, 0)
     end.set()
     await until(lambda: not any(w.runs for e in reporter._reporters.values() for w in e.workers))
     assert await counts(site) == (0, 1)

@@ -38,6 +38,18 @@ async def test_success_needs_its_once(bank, loses, options):
     assert not bank.logged("settling.late")
 
 
+async def test_no_late_success_in_a_new_epoch(bank):
+    """A job whose claim ends in a failover runs again, because its earlier commits may be lost."""
+
+    @bank.task()
+    async def debit():
+        bank.runs += 1
+        await bank.fail_over_async("UPDATE alkstore.__alkstore_jobs SET claim_expires_at = 0")
+
+    assert (await bank.finish(await debit.enqueue())).state == "succeeded"
+    assert (bank.runs, bank.logged("job.saved_late")) == (2, [])
+
+
 async def test_other_outcomes_of_the_batch_are_saved(bank):
     """Of the jobs that end together, only the one with a lost commit runs again."""
     barrier, ran = asyncio.Barrier(3), []

@@ -8,7 +8,7 @@ from flow_rig import on_memory, stored_job
 from task_rig import reaches, running
 from waiting import until
 
-from alkstore_core import App, current_job
+from alkstore_core import App, EnqueueOpts, current_job
 from alkstore_core._state.consumers import ConsumerKeys, report_in
 from alkstore_core._store.records import Records
 from alkstore_core.worker._loop.calls import POLL_S
@@ -127,7 +127,7 @@ async def test_a_worker_that_claims_its_running_job_again(app, clock, slow, capl
 @on_memory
 @pytest.mark.parametrize("then", [refuse, stop_early])
 async def test_the_new_claim_runs_the_job_if_the_first_call_fails(app, clock, slow, caplog, then):
-    """Its timeout starts only then."""
+    """The first call raises, or has seen `cancelled`."""
     slow.then = then
     ref = await task_of(app, slow, timeout=3610).enqueue()
     async with running(app):
@@ -136,6 +136,31 @@ async def test_the_new_claim_runs_the_job_if_the_first_call_fails(app, clock, sl
         slow.release.set()
         assert await ref.result() == "again"
         assert (await ref.status()).attempts == 2
+
+
+@on_memory
+async def test_the_new_claims_timeout_starts_with_its_call(app, clock, slow, caplog):
+    """The time that it has waited for the first call does not count."""
+    slow.then, second = refuse, Slow()
+
+    @app.task(name="work", backoff=0, timeout=20)
+    def work() -> None:
+        (second if slow.starts else slow)()
+
+    ref = await work.enqueue()
+    async with running(app):
+        await lose_the_claim(clock, slow, caplog)
+        await reaches(ref, attempts=2, state="running")
+        await clock.advance(15)
+        slow.release.set()
+        await until(lambda: second.starts)
+        caplog.clear()
+        await clock.advance(15)
+        await asyncio.sleep(3 * POLL_S)
+        assert "still running" not in caplog.text
+        await clock.advance(5)
+        await until(lambda: "still running" in caplog.text)
+        second.release.set()
 
 
 async def test_a_job_that_died_of_its_expired_claim_succeeds(app, store, clock, slow, caplog):
@@ -170,6 +195,30 @@ async def test_a_late_success_needs_a_job_that_no_other_worker_has_taken(
         await until(lambda: ("came too late" if is_taken else "saved its success") in caplog.text)
     assert (await queue.get_job(number) is not None) == is_taken
     assert other is None or await other.ack()
+
+
+@on_memory
+@pytest.mark.parametrize("since", ["retried", "failed", "expired"])
+async def test_a_late_success_overrides_no_later_decision(app, store, clock, slow, caplog, since):
+    """Another attempt has ended, or the job has expired."""
+    queue = store.queue("mail")
+
+    @app.handler("mail", concurrency=1)
+    def send(_: int) -> None:
+        slow()
+
+    number = await queue.enqueue(1, EnqueueOpts(expires=3000 if since == "expired" else None))
+    async with running(app):
+        await lose_the_claim(clock, slow, caplog)
+        if since == "expired":
+            await queue.sweep_expired()
+        else:
+            other = await queue.claim_one("other")
+            await (other.retry("busy", delay=60) if since == "retried" else other.fail("wrong"))
+        before = await queue.get_job(number)
+        slow.release.set()
+        await until(lambda: "came too late" in caplog.text)
+    assert await queue.get_job(number) == before
 
 
 def flow_of(app, slow, step_options, **options):

@@ -46,8 +46,8 @@ _IF_EXPECTED: Final = (
     "if that is unusual"
 )
 _KEEP_CLAIMS: Final = (
-    "find what stops the heartbeats, such as a job that crashes its process, blocks the event "
-    "loop, hangs beyond its timeout or holds a database lock"
+    "find what stops the heartbeats, such as a job that crashes its process, a process that is "
+    "suspended, or a database that the worker cannot reach"
 )
 
 
