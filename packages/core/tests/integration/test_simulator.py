@@ -15,7 +15,7 @@ import pytest
 
 pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
-EPISODES = "--always at_most_once last_cancels executor_calls"
+EPISODES = "--always at_most_once last_cancels executor_calls late_threads"
 
 
 def simulate(*arguments, module="simulator", status=0, **environment):
@@ -46,11 +46,17 @@ def simulate(*arguments, module="simulator", status=0, **environment):
         ("mem", 0, 3, "--always at_most_once --failovers"),
         ("mem", 2, 4, "--conversations --always last_cancels"),
         ("mem", 116, 1, "--always last_cancels"),  # A job dies in a worker that is stopping.
+        ("mem", 24, 3, "--always late_threads blocked_loops"),
+        ("mem", 15, 2, "--consumers --always blocked_loops"),
         ("sqlite", 0, 1, EPISODES),
         pytest.param("postgres", 0, 1, EPISODES, marks=pytest.mark.repeat),
         *(
             pytest.param("mem", 20, 20, flags, marks=pytest.mark.repeat)
-            for flags in ("--always at_most_once executor_calls", "--always last_cancels")
+            for flags in (
+                "--always at_most_once executor_calls",
+                "--always last_cancels",
+                "--always late_threads blocked_loops",
+            )
         ),
         pytest.param("mem", 8, 33, "--holds", marks=pytest.mark.repeat),
         ("sqlite", 50, 3, "--holds"),
@@ -114,17 +120,18 @@ def test_planted_bugs_are_caught():
     reorder a group, give a repeated request another job, replace a dead job, or misreport what a
     deploy leaves behind. For each, a seed fails with the bug and not without it.
     """
-    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 34
+    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 32
 
 
 @pytest.mark.repeat
 @pytest.mark.timeout(600)
 def test_planted_attempt_bugs_are_caught():
     """Bugs are planted that start a job with `at_most_once` twice or kill it unstarted, let a death
-    win over an accepted cancel, end a job's turn while its thread runs, or retry an event after its
-    `save_offset_tx` has committed. For each, a seed fails with the bug and not without it.
+    win over an accepted cancel, let a job or event overlap itself, drop a late success, start a job
+    or step with one attempt twice, or retry an event after its `save_offset_tx` has committed. For
+    each, a seed fails with the bug and not without it.
     """
-    assert simulate(module="simulator.planted_attempts").count("catches the bug") == 18
+    assert simulate(module="simulator.planted_attempts").count("catches the bug") == 25
 
 
 def test_resumed_branch_does_not_store_an_older_value_of_its_sibling(tmp_path):

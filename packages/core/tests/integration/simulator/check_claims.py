@@ -55,15 +55,19 @@ def _unused(history, job, claim):
 
 
 def _outcome(history, job, claim):
-    run, options, saved = claim.run, history.options(job), claim.settlement
-    if saved is None or history.may_be_cancelled(job, claim.settled):
+    if claim.settlement is None or history.may_be_cancelled(job, claim.settled):
         return None
+    if claim.worker.grace_ends < claim.settled:
+        return _outcome_of_shutdown(history, job, claim)
+    return _usual_outcome(history, job, claim)
+
+
+def _usual_outcome(history, job, claim):
+    run, options, saved = claim.run, history.options(job), claim.settlement
     is_single = options.get("at_most_once", False)
     failure = "dead" if is_single or run.attempt >= options.get("max_attempts", 3) else "retry"
     kind = run.calls[-1].outcome if run.calls and not run.entered else None
     overtime = run.ended - run.began - options.get("timeout", math.inf)
-    if claim.worker.grace_ends < claim.settled:
-        return _outcome_of_shutdown(history, job, claim)
     if is_only_late(history, run) and history.is_sound(claim):
         expected, kind = "ack", None
     elif overtime > -0.02 and kind and history.is_sound(claim):

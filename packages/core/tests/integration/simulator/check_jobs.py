@@ -178,7 +178,7 @@ def _alerts(history, job):
     deaths = [each for each in job.redrives if not must_be_cancelled(history, job, each.began)]
     certain = (each for each in deaths if not history.may_be_cancelled(job, each.began))
     least = is_dead + sum("scripted" in each.answer for each in certain)
-    most = is_dead + len(deaths)
+    most = is_dead + len(deaths) + len(history.late_successes(job))
     alerted = max((history.claims[ref][0].began for ref in job.alerts), default=0)
     if len(job.alerts) > most or len(job.alerts) < (least):
         yield "on_dead", f"{job} died {most} times, and had {len(job.alerts)} alerts"

@@ -231,7 +231,7 @@ def _deaths(history):
         certain = (each for each in deaths if not history.may_be_cancelled(job, each.settled))
         least = sum(each.is_saved and history.is_sound(each) for each in certain)
         most = sum(not must_be_cancelled(history, job, each.began) for each in job.redrives)
-        most += job.state == "dead"
+        most += (job.state == "dead") + len(history.late_successes(job))  # It undoes a death.
         if job.error == "max attempts exceeded" and not deaths:
             # No worker has saved this death, so one has to find it.
             # A jump of the clock can end its claim before any snapshot has shown it.

@@ -53,6 +53,9 @@ def _step(workflow, name, seen, _run):
     ):
         return f"{len(failed)} of {limit} attempts failed"
     kinds = [_ERROR_TYPES.get(outcome, "") for outcome in failed]
+    # A function in a thread that fails after its time limit has timed out.
+    seconds = node.get("using", {}).get("timeout", math.inf)
+    kinds += ["TimeoutError" for call in calls if call.ended - call.began > seconds]
     described, error_type = seen.value.partition("[type ")[1:]
     return described and not any(kind in error_type for kind in kinds) and f"it raised {kinds}"
 

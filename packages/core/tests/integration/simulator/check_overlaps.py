@@ -71,7 +71,7 @@ def _late_steps(history, job):
 
 def _expired_successes(history, job):
     """A success counts although its claim has expired, unless another worker has taken the job."""
-    if history.epochs or job.redrives or "expires" in history.options(job):
+    if history.epochs or "expires" in history.options(job):
         return
     for claim in history.claims[job.id]:
         if not (claim.run and claim.action == "ack"):
@@ -79,6 +79,7 @@ def _expired_successes(history, job):
         saved = claim.settled + history.margin
         rivals = (each for each in history.claims[job.id] if each.worker is not claim.worker)
         is_taken = any(claim.began < each.began < saved for each in rivals)
+        is_taken |= job.was_redriven(claim.began, saved)
         if is_taken or not history.is_calm(claim.settled, saved, claim.worker):
             continue
         if job.state == "dead" or any(run.began > saved for run in job.runs):

@@ -49,28 +49,28 @@ BUGS = [
     # A job gives up its claim while its thread runs.
     ("exclusion", _CALLS, 1, _WAIT, "await run.calls.ended()", "pass"),
     # A worker starts a job that it still runs, or drops the success of an expired claim.
-    ("overlapping runs", _LATE, 0, Attempts._may_start, "if earlier and", "if False and"),
-    ("late success", _LATE, 0, save_late, "if run.has_succeeded", "if False"),
+    ("overlapping runs", _LATE, 25, Attempts._may_start, "if earlier and", "if False and"),
+    ("late success", _LATE, 9, save_late, "if run.has_succeeded", "if False"),
     # A late return is a failure: of a task, a step or a consumer.
-    ("runs after returning", _LATE, 0, TaskExecutor.has_completed, "if self.is_async", "if True"),
+    ("runs after returning", _LATE, 2, TaskExecutor.has_completed, "if self.is_async", "if True"),
     ("late return", _LATE, 0, StepCall._until_returned, "if future.exception()", "if True"),
-    ("late return", _SAVES, 0, EventCalls._call_in_time, "limit.expired()", "self.has_timed_out"),
+    ("late return", _SAVES, 3, EventCalls._call_in_time, "limit.expired()", "self.has_timed_out"),
     # A task or a step with one attempt starts again.
     (
         "one start",
         _LATE,
-        0,
+        37,
         TaskExecutor.is_repeatable,
         "return self.task",
         "return 1 or self.task",
     ),
-    ("one start", _LATE, 0, StepCall._mark_if_only, "self._is_only", "False"),
+    ("one start", _LATE, 25, StepCall._mark_if_only, "self._is_only", "False"),
     # Nothing renews a claim or lease while the loop is blocked, or after the worker has stopped.
-    ("overlapping runs", f"{_LATE} blocked_loops", 0, KeptClaims.is_late, "any(", "False and any("),
+    ("overlapping runs", f"{_LATE} blocked_loops", 4, KeptClaims.is_late, "any(", "False and any("),
     (
         "overlapping runs",
         _LATE,
-        0,
+        4,
         KeptClaims._kept,
         "or is_running(run.task) or run.calls.are_running()",
         "",

@@ -155,6 +155,9 @@ class _Events(Events):
     def _handler(self, process, name):
         style = self.consumers[name]["style"]
         commits = style in COMMITTING
+        slow_s = (
+            1.5 if style == "plain" else 0.7
+        )  # Only a thread can outlast a timeout and succeed.
 
         def begin(event, fate):
             self._history.note(f"{process}: {name} is called for {event.offset} ({fate})")
@@ -171,7 +174,11 @@ class _Events(Events):
             hangs = fate == "hang" and (count == 1 or "timeout" in self.consumers[name])
             fails = fate == "always" or (fate == "flaky" and count % 3)
             error = Fail("poison") if fate == "fail" else OSError("broken") if fails else None
-            return self._history.now(), HANG_S if hangs else 0.7 if fate == "slow" else 0.01, error
+            return (
+                self._history.now(),
+                HANG_S if hangs else slow_s if fate == "slow" else 0.01,
+                error,
+            )
 
         async def in_tx(fate: str, event: StreamEvent, tx: TxHandle) -> None:
             at, seconds, error = begin(event, fate)
