@@ -58,7 +58,7 @@ class TestPeriodicTasks(WithProbes):
         for _ in range(2):
             async with running(app):
                 await until(is_scheduled)
-                await counts(store.queue("t"), ready=0, processing=0)
+                await counts(store.queue("t"), ready=0, processing=0, delayed=0)
             await clock.advance(4 * HOUR)
         assert sorted(runs) == hours
 
