@@ -132,7 +132,8 @@ def _has_cause(history, worker, claims, record):
         return is_own and (isinstance(record.exc_info[1], Exception) or is_mixed)
     if record.event == "job.cancelled_instead_of_dead":
         # The worker that finds the death need not be the one that had the job.
-        claims = (each for each in history.all_claims if each.row.id == record.job_id)
+        # Find it by its ref, because a copy gives it another row id.
+        claims = (each for each in history.all_claims if each.ref in record.getMessage())
         return any(not each.run or history.may_be_cancelled(each.run.job) for each in claims)
     if explains := _OF_CLAIMS.get(record.event):
         return any(

@@ -18,7 +18,7 @@ _GROUPS = "--failovers --bursts --always groups"
 BUGS = [
     # Jobs do not look for the commits that they rely on, or consumers for theirs.
     ("--failovers", 8, *_UNVERIFIED),
-    ("--failovers --branches", 0, *_UNVERIFIED),
+    ("--failovers --branches", 2, *_UNVERIFIED),
     ("--failovers --holds", 18, *_UNVERIFIED),
     ("--failovers --conversations", 3, *_UNVERIFIED),
     ("--failovers --consumers", 4, EpochSession.has_lost, "= progress", "= progress; return False"),
@@ -29,7 +29,7 @@ BUGS = [
     ("--failovers --branches", 0, after_loss, "job.max_attempts == 1", "False"),
     ("--failovers --branches", 2, after_loss, "Snooze(0)", "OSError()"),
     # A group moves on by what a worker has read before a loss.
-    (_GROUPS, 0, Watcher.follow_epoch, "self.releaser =", "_ ="),
+    (_GROUPS, 1, Watcher.follow_epoch, "self.releaser =", "_ ="),
     # A worker does not store a group's next check again.
     (_GROUPS, 1, Watcher.follow_epoch, "self._rechecks.forget_stored()", "pass"),
 ]

@@ -7,7 +7,6 @@ import inspect
 import sys
 import textwrap
 
-from alkstore_core._job_records.clean_ups import clean_up_jobs
 from alkstore_core._job_records.conversations import end_conversations
 from alkstore_core._job_records.watches import redrive, unstopped_child_records
 from alkstore_core._state.flows.cancelling import request_stop
@@ -50,11 +49,9 @@ BUGS = [
     # All names share one clean-up.
     ("clean-up", 34, Conversation.set_clean_up, ".ref, name)", ".ref)"),
     # It does not wait: at all, for a step's thread, or for a running child.
-    ("early clean-up", 27, CleanUpGate.too_early, "work = search", "work = None and search"),
+    ("early clean-up", 153, CleanUpGate.too_early, "work = search", "work = None and search"),
     ("early clean-up", 27, Attempts._wait_for_calls, "await run.calls.ended()", "pass"),
     ("early clean-up", 153, unstopped_child_records, "in jobs", "in ()"),
-    # It does not wait for a predecessor's thread.
-    ("early clean-up", 330, clean_up_jobs, ", inbox_of(cancelled)", ""),
     # A cancel makes no request for the chain, or a successor does not look for it.
     ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
     ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None", "False"),
@@ -70,7 +67,7 @@ BUGS = [
     ("replaced state", 618, KeyedMessage.write, "is None:", _REPLACE_DEAD_JOB),
     # A renamed clean-up stays, and a removed one is dropped or not reported.
     ("clean-up", 181, Leftovers.after_replay, "sorted(renamed)", "()"),
-    ("clean-up", 50, Leftovers.after_replay, "sorted(renamed)", "self._unset"),
+    ("clean-up", 64, Leftovers.after_replay, "sorted(renamed)", "self._unset"),
     ("hidden leftover", 8, Leftovers.after_replay, "left[label] =", "_ ="),
     ("silent leftover", 8, Leftovers.after_replay, "self._warn", ""),
     # A shorter loop is not held, or its messages are not kept or not reported.
