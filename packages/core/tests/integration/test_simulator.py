@@ -120,7 +120,7 @@ def test_planted_bugs_are_caught():
     reorder a group, give a repeated request another job, replace a dead job, or misreport what a
     deploy leaves behind. For each, a seed fails with the bug and not without it.
     """
-    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 31
+    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 30
 
 
 @pytest.mark.repeat

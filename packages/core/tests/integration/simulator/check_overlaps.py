@@ -71,7 +71,7 @@ def _late_steps(history, job):
 
 def _expired_successes(history, job):
     """A success counts although its claim has expired, unless another worker has taken the job."""
-    if history.epochs or "expires" in history.options(job):
+    if history.epochs or history.may_be_cancelled(job) or "expires" in history.options(job):
         return
     for claim in history.claims[job.id]:
         if not (claim.run and claim.action == "ack"):

@@ -83,7 +83,7 @@ class Searches:
             "children": "children" in waits,
             "retry": summary.attempts or waits,
             "delay": history.claims[job.id] or job.root,
-            "lock": job.root,
+            "lock": job.root or job.scheduled_at,
             "paused": "'pause'" in repr(history.scenario["events"]),
             "concurrency": summary.queue == "mail",
             "no_worker": not is_served,

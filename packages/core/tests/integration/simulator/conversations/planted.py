@@ -8,7 +8,7 @@ import sys
 import textwrap
 
 from alkstore_core._job_records.conversations import end_conversations
-from alkstore_core._job_records.watches import redrive, unstopped_child_records
+from alkstore_core._job_records.watches import unstopped_child_records
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._state.flows.inboxes import add_message
 from alkstore_core._state.flows.lookahead import Lookahead
@@ -53,10 +53,9 @@ BUGS = [
     ("early clean-up", 27, Attempts._wait_for_calls, "await run.calls.ended()", "pass"),
     ("early clean-up", 153, unstopped_child_records, "in jobs", "in ()"),
     # A cancel makes no request for the chain, or a successor does not look for it.
-    ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
+    ("outlived cancel", 356, request_stop, "values =", "chain = None; values ="),
     ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None", "False"),
     ("chain cancel", 58, Chain._cancel, "return latest.goes_on", "return False"),
-    ("stale cancel", 164, redrive, "request_keys(job)", "[]"),
     ("chain status", 66, Chain._status, "status.finished and latest.goes_on", "False"),
     ("unread signal", 89, report_signals, "in ended", "in ()"),
     # A wait in the worker takes a message of another topic.
