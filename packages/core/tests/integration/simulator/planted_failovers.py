@@ -20,7 +20,7 @@ BUGS = [
     ("--failovers", 8, *_UNVERIFIED),
     ("--failovers --branches", 2, *_UNVERIFIED),
     ("--failovers --holds", 18, *_UNVERIFIED),
-    ("--failovers --conversations", 3, *_UNVERIFIED),
+    ("--failovers --conversations", 21, *_UNVERIFIED),
     ("--failovers --consumers", 4, EpochSession.has_lost, "= progress", "= progress; return False"),
     # A harmless new epoch makes a job start over, or abandon its claim.
     ("--restarts --branches", 0, Basis.verify, "await self._finds(", "not await self._finds("),
