@@ -39,7 +39,7 @@ class JobHandle:
 
     __slots__ = (
         *("_claim", "_extended", "_job", "_keeping", "_runtime", "_save_checked"),
-        *("_settled", "_settled_as"),
+        *("_settled", "_settled_as", "_was_refused"),
     )
 
     def __init__(self, runtime: Runtime, job: Job) -> None:
@@ -49,6 +49,8 @@ class JobHandle:
         self._settled = False
         # The outcome that the worker records in its history if the handler settles the job itself.
         self._settled_as = "acked"
+        # Whether `heartbeat` has returned false, so that the handler may have left its work undone.
+        self._was_refused = False
         self._extended: Callable[[JobHandle, float, int], None] | None = None
         # Set while a task that keeps finished jobs runs. It returns what `ack` keeps.
         self._keeping: Callable[[], FinishedJob | PlainFinish | None] | None = None
@@ -175,6 +177,7 @@ class JobHandle:
         kept = bool(await session.extend(self._job.queue, (self._claim,), seconds))
         if kept and self._extended is not None:
             self._extended(self, sent_at, seconds)
+        self._was_refused |= not kept
         return kept
 
     async def release(self, delay: int | timedelta = 0) -> bool:

@@ -5,10 +5,11 @@ import threading
 
 import pytest
 from flow_rig import on_memory, stored_job
+from sqlalchemy import create_engine
 from task_rig import reaches, running
 from waiting import until
 
-from alkstore_core import App, EnqueueOpts, current_job
+from alkstore_core import App, EnqueueOpts, JobHandle, current_job
 from alkstore_core._state.consumers import ConsumerKeys, report_in
 from alkstore_core._store.records import Records
 from alkstore_core.worker._loop.calls import POLL_S
@@ -219,6 +220,51 @@ async def test_a_late_success_overrides_no_later_decision(app, store, clock, slo
         slow.release.set()
         await until(lambda: "came too late" in caplog.text)
     assert await queue.get_job(number) == before
+
+
+@on_memory
+async def test_a_handler_whose_heartbeat_was_refused_has_not_succeeded(app, store, clock):
+    """It has returned because it had lost its claim, so its work may be undone."""
+    calls = []
+
+    @app.handler("mail")
+    async def send(_: int, handle: JobHandle) -> None:
+        calls.append(handle.job.attempts)
+        if calls == [1]:
+            session = store._runtime.session()
+            await session.extend("mail", [handle.claim], 1)
+            await clock.advance(2)
+            assert not await handle.heartbeat(60)
+
+    async def is_repeated():
+        await clock.advance(1)
+        return calls == [1, 2]
+
+    await store.queue("mail").enqueue(1)
+    async with running(app):
+        await until(is_repeated)
+
+
+@pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("kind", ["step", "transaction"])
+async def test_a_sync_checkpoint_that_stops_early(app, url, clock, slow, caplog, request, kind):
+    """It has seen the job's timeout, so its value is not saved, and the retry calls it again."""
+    slow.then, engine = stop_early, create_engine(url)
+    request.addfinalizer(engine.dispose)
+
+    @app.workflow(name="flow", keep_result=3600, backoff=0, timeout=5)
+    def flow() -> str:
+        if kind == "step":
+            return current_job().step_sync("work", slow)
+        return current_job().transaction_sync("work", engine.begin, lambda _: slow())
+
+    ref = await flow.enqueue()
+    async with running(app):
+        await until(lambda: slow.starts)
+        await clock.advance(5)
+        await until(lambda: "still running in its thread" in caplog.text)
+        slow.release.set()
+        assert await ref.result() == "again"
 
 
 def flow_of(app, slow, step_options, **options):

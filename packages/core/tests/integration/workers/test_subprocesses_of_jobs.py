@@ -7,7 +7,7 @@ from asyncio.subprocess import PIPE
 import psutil
 import pytest
 from flow_rig import OnMemory
-from task_rig import running
+from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import current_job
@@ -22,7 +22,9 @@ class Command:
     async def run(self) -> int:
         if self.process is not None:
             return len(self.alive())
-        self.process = await asyncio.create_subprocess_shell("sleep 60 | sleep 60", stdout=PIPE)
+        self.process = await asyncio.create_subprocess_shell(
+            "sleep 60 | sleep 60", stdin=PIPE, stdout=PIPE
+        )
         shell = psutil.Process(self.process.pid)
         await until(lambda: len(shell.children()) == 2)
         self.tree = [shell, *shell.children()]
@@ -48,7 +50,24 @@ async def command():
         await each.process.communicate()
 
 
+async def feed(process):
+    """Write more than the pipe holds."""
+    process.stdin.write(bytes(2**20))
+    await process.stdin.drain()
+
+
+async def wait_beside_a_reader(process):
+    """Wait for a process, whose output another task begins to read as the job unwinds."""
+    try:
+        await process.wait()
+    finally:
+        process.reader = asyncio.create_task(process.stdout.read())
+        await asyncio.sleep(0)
+
+
 WAITS = {
+    "drain": feed,
+    "reader": wait_beside_a_reader,
     "wait": lambda process: process.wait(),
     "communicate": lambda process: process.communicate(),
     "readline": lambda process: process.stdout.readline(),
@@ -123,6 +142,32 @@ class TestSubprocesses(OnMemory):
         task = app.task(name="a", backoff=0, keep_result=60)(command(share).run)
         async with running(app):
             assert await (await task.enqueue()).result() == 3
+
+    async def test_a_successful_job_may_leave_a_process(self, app, command):
+        """It has only checked that the process does not exit at once."""
+        work = command(briefly)
+
+        @app.task(name="a", keep_result=60)
+        async def start() -> None:
+            with contextlib.suppress(TimeoutError):
+                await work.run()
+
+        async with running(app):
+            await (await start.enqueue()).result()
+        assert len(work.alive()) == 3
+
+    async def test_a_job_does_not_kill_the_process_of_another(self, app, command):
+        """It fails while it waits for a process that an earlier job has started."""
+        work = command(lambda _: asyncio.sleep(0))
+
+        @app.task(name="a", max_attempts=1, keep_result=60)
+        async def use() -> None:
+            await (work.run() if work.process is None else briefly(work.process))
+
+        async with running(app):
+            for _ in range(2):
+                await reaches(await use.enqueue(), state="failed")
+        assert len(work.alive()) == 3
 
     async def test_a_successful_step_may_leave_a_process(self, app, command):
         """A later failure of the workflow does not kill it."""

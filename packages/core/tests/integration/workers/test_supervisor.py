@@ -285,6 +285,33 @@ async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
     assert await site.status() == 0
 
 
+LOCKING = """
+import pathlib, sqlite3, time
+import alkstore_core._supervisor.child as child
+
+child.BLOCKED_S = 0.5
+
+@app.task(name="lock", timeout=0.3)
+def lock(what: str) -> None:
+    database = sqlite3.connect(what.removeprefix("sqlite:///"))
+    database.execute("BEGIN IMMEDIATE")
+    pathlib.Path("go").touch()
+    time.sleep(600)
+"""
+
+
+@pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+async def test_a_hung_job_that_holds_the_write_lock_ends_with_its_process(site):
+    """The other job has returned, but cannot save its outcome until then. So it runs again."""
+    site.source.write_text(site.source.read_text() + HURRIED + LOCKING)
+    await site.store.queue("plain", QueueOpts(visibility_timeout_s=3)).enqueue("wait")
+    site.start(GRACE="0")
+    (first,) = await site.seen("wait")
+    await site.task("lock", max_attempts=1).enqueue(site.url)
+    assert (await site.seen("wait-done", 2))[1] != first
+    assert await site.jobs("lock", "dead") == [(1, "timed out after 0.3 s")]
+
+
 @on("sqlite")
 async def test_a_hung_consumer_ends_with_its_process(site):
     """Its event is handled again only after that process has exited, without a grace period."""

@@ -173,9 +173,11 @@ async def test_the_leases_of_a_dead_process_are_released(store):
     assert await store.locks() == []
 
 
+@pytest.mark.parametrize("stuck", [(), [("pay", 1, 0, 0)]], ids=["running", "hung step"])
 @pytest.mark.parametrize(("workflows", "state"), [((), "dead"), (("pay",), "pending")])
-async def test_only_a_workflow_with_one_attempt_resumes_after_a_shutdown(store, workflows, state):
+async def test_only_a_workflow_with_one_attempt_resumes(store, workflows, stuck, state):
     """The process was killed at its deadline, and so could not give the attempt back itself."""
     await claim(store, max_attempts=1)
-    await recover(store, silent(workflows=workflows).report, "shut down", was_stopped=True)
+    report = silent(workflows=workflows, stuck=stuck).report
+    await recover(store, report, "shut down", was_stopped=True)
     assert len(await store.queue("pay").jobs(state)) == 1

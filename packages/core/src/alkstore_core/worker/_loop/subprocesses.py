@@ -22,16 +22,12 @@ if TYPE_CHECKING:
 
 
 class Subprocess:
-    """A subprocess that the attempt or event with the calls `owner` has started."""
+    """Watches one way to wait for a subprocess of the attempt or event with the calls `owner`."""
 
     def __init__(self, process: asyncio.subprocess.Process, owner: Calls) -> None:
         self._process, self._owner = process, owner
         self._abandoned_in: tuple[Calls, ...] = ()
         self._killed: list[psutil.Process] = []
-        self._watch(process, "wait")
-        for stream in filter(None, (process.stdout, process.stderr)):
-            for name in ("read", "readexactly", "readuntil"):
-                self._watch(stream, name)
 
     def kill(self) -> None:
         """Kill the process with its descendants, such as the commands of a shell."""
@@ -51,7 +47,8 @@ class Subprocess:
         """Return whether a killed process has yet to end."""
         return any(map(_is_alive, self._killed))
 
-    def _watch(self, target: object, name: str) -> None:
+    def watch(self, target: object, name: str) -> None:
+        """Note whether the latest call of a method of the process or its pipe was cancelled."""
         wait: Callable[..., Awaitable[object]] = getattr(target, name)
 
         async def watched(*args: Any, **kwargs: Any) -> object:
@@ -82,6 +79,20 @@ def _is_alive(process: psutil.Process) -> bool:
         return False
 
 
+def _watch(process: asyncio.subprocess.Process, owner: Calls) -> None:
+    # Watch each separately, because a task that reads the output may outlast a cancelled `wait`.
+    reads = ("read", "readexactly", "readuntil")
+    for target, names in (
+        (process, ("wait", "communicate")),
+        (process.stdin, ("drain",)),
+        (process.stdout, reads),
+        (process.stderr, reads),
+    ):
+        watcher = Subprocess(process, owner)
+        for name in names if target is not None else ():
+            watcher.watch(target, name)
+
+
 @functools.cache
 def track_subprocesses() -> None:
     """Watch the subprocesses that jobs start from now on, on any event loop."""
@@ -91,6 +102,6 @@ def track_subprocesses() -> None:
     def initialize_and_watch(process: Any, *args: Any, **kwargs: Any) -> None:
         initialize(process, *args, **kwargs)
         if blocks := CALLS.get():
-            Subprocess(process, blocks[0])
+            _watch(process, blocks[0])
 
     asyncio.subprocess.Process.__init__ = initialize_and_watch  # type: ignore[assignment, method-assign]
