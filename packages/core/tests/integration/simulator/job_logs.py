@@ -127,7 +127,7 @@ def _complete(history, job, logs):
         # A thread or a step may go on after the worker has decided the outcome.
         until = min(run.ended, run.began + timeout, run.worker.grace_ends, run.claim.settled)
         # The first run may be one that a failover has taken out of the history.
-        is_kept = run in kept_runs or run in {job.lines[0].run, job.runs[-1]}
+        is_kept = run in kept_runs or run in {job.lines[0].run, *job.runs[-1:]}
         is_dropped = is_trimmed and not is_kept
         # The log of a thread that a shutdown leaves running is a separate write, which can fail.
         is_saved = run.claim.is_saved and run.claim.action != "refund"
