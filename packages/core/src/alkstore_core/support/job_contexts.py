@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core.support.context_variables import set_to
 from alkstore_core.support.coroutines import in_context
+from alkstore_core.support.sentry_scopes import copy_scopes
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator
@@ -38,6 +39,7 @@ def jobs_context() -> Context:
         context = Context()
         # Programs set their rounding once, and losing it would silently change amounts of money.
         context.run(decimal.setcontext, decimal.getcontext().copy())
+        copy_scopes(context)
     for variable in _inherited:
         context.run(variable.set, variable.get())
     return context
