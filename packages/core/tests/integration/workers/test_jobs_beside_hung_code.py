@@ -9,9 +9,10 @@ from flow_rig import on_memory
 from task_rig import reaches, running
 from waiting import until
 
-from alkstore_core import App, Fail, StopToken, current_job
+from alkstore_core import App, Fail, JobHandle, QueueOpts, StopToken, current_job
 from alkstore_core._app.activity import Activity
 from alkstore_core.worker._loop.calls import POLL_S
+from alkstore_core.worker._tasks import thread_limit
 
 pytestmark = on_memory
 
@@ -64,28 +65,40 @@ async def pass_time(clock, seconds):
         await asyncio.sleep(POLL_S)
 
 
-@pytest.mark.parametrize(("attempts", "is_blocked"), [(3, True), (1, False)])
-async def test_a_job_that_waits_for_a_result(app, store, clock, hang, attempts, is_blocked):
+@pytest.mark.parametrize("kind", ["ordinary", "one attempt", "at most once", "in a step"])
+async def test_a_job_that_waits_for_a_result(app, store, clock, hang, kind):
     """It does not keep a process with hung code, unless an interruption would make it dead."""
     fetch = app.task(lambda: hang(), name="fetch", timeout=5, keep_result=600)  # noqa: PLW0108
 
-    @app.task(name="report", max_attempts=attempts)
-    async def report() -> None:
+    options = {"one attempt": {"max_attempts": 1}, "at most once": {"at_most_once": True}}
+
+    async def wait() -> None:
         await (await fetch.enqueue()).result()
+
+    @app.task(name="report", **options.get(kind, {}))
+    async def report() -> None:
+        await (current_job().step("wait", wait) if kind == "in a step" else wait())
 
     await report.enqueue()
     async with observed(app, store, hang) as activity:
         await until(lambda: hang.starts)
         await pass_time(clock, 20)
         assert (len(activity.stuck()), activity.is_finished()) == (1, False)
-        assert activity.is_blocked() == is_blocked
+        assert activity.is_blocked() == (kind == "ordinary")
 
 
-async def test_a_healthy_job_keeps_its_process(app, store, clock, hang):
+@pytest.mark.parametrize("acks_first", [False, True])
+async def test_a_healthy_job_keeps_its_process(app, store, clock, hang, acks_first):
     """It has no timeout, and runs for longer than its claim lasts."""
-    for name, timeout in (("hung", 5), ("long", None)):
-        options = {"name": name, "timeout": timeout, "visibility_timeout": CLAIM_S}
-        await app.task(lambda: hang(), **options).enqueue()  # noqa: PLW0108
+
+    @app.handler("long")
+    async def work(_: int, handle: JobHandle) -> None:
+        if acks_first:
+            await handle.ack()
+        await asyncio.to_thread(hang)
+
+    await store.queue("long", QueueOpts(visibility_timeout_s=CLAIM_S)).enqueue(1)
+    await app.task(lambda: hang(), name="hung", timeout=5).enqueue()  # noqa: PLW0108
     async with observed(app, store, hang) as activity:
         await until(lambda: hang.starts == 2)
         await pass_time(clock, 2 * CLAIM_S)
@@ -118,6 +131,22 @@ async def test_a_hung_step_waits_for_the_other_branches(app, store, clock, hang,
         assert activity.stuck() == []
         paid.set()
         await until(activity.stuck)
+
+
+async def test_a_step_that_waits_for_a_hung_steps_thread(app, store, clock, hang, monkeypatch):
+    """It can never start, so it does not keep the process."""
+    monkeypatch.setattr(thread_limit, "MAX_THREADS", 1)
+
+    @app.workflow(name="flow", visibility_timeout=CLAIM_S)
+    async def flow() -> None:
+        step = current_job().using(timeout=0.01).step
+        await current_job().map("all", lambda _: step("look up", hang), [1, 2])
+
+    await flow.enqueue()
+    async with observed(app, store, hang) as activity:
+        while not activity.stuck():
+            await pass_time(clock, 5)
+        assert hang.starts == 1
 
 
 @pytest.mark.parametrize(("error", "state"), [(Fail, "failed"), (ConnectionError, "running")])

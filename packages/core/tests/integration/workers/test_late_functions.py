@@ -121,6 +121,7 @@ async def test_a_worker_that_claims_its_running_job_again(app, clock, slow, capl
         assert slow.starts == 1
         slow.release.set()
         assert await ref.result() == "done"
+        await asyncio.sleep(3 * POLL_S)
         assert await (await work.enqueue()).result() == "again"
     assert slow.starts == 2
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator
 
+    from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._loop.threads import Threads
 
 MAX_THREADS: Final = 20
@@ -31,7 +32,7 @@ class ThreadLimit:
         self._waiting: dict[object, deque[Future[None]]] = {}
 
     @contextlib.asynccontextmanager
-    async def hold(self, job: object, run: object) -> AsyncGenerator[None]:
+    async def hold(self, job: object, run: Run) -> AsyncGenerator[None]:
         """Wait until `job` may use another thread, and count that until the block ends.
 
         `run` is the worker's record of that job, by which the pool knows it.
@@ -41,10 +42,11 @@ class ThreadLimit:
             self._waiting.setdefault(job, deque()).append(granted)
             self._change(job, 0)
         try:
-            if not granted.done():
-                await asyncio.wrap_future(granted)
-            if self.pool is not None:
-                await self.pool.reserve(granted, run)
+            with run.counting_steps(-1):  # Hung steps may have all the threads.
+                if not granted.done():
+                    await asyncio.wrap_future(granted)
+                if self.pool is not None:
+                    await self.pool.reserve(granted, run)
             yield
         finally:
             if self.pool is not None:  # The pool itself counts the thread of an abandoned call.
