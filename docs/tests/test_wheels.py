@@ -19,62 +19,30 @@ MEMBERS = {project["name"]: project for project in PROJECTS.values()}
 MINOR = MEMBERS["alkstore-core"]["version"].rpartition(".")[0]
 each_distribution = pytest.mark.parametrize("name", MEMBERS)
 
+CORE = {
+    *("alkstore-core", "attrs", "cattrs", "cronsim", "msgspec", "psutil"),
+    *("typing-extensions", "tzdata"),
+}
+SQL = {*CORE, "greenlet", "sqlalchemy"}
+
 # What an installation brings, so that nothing of another database slips in.
 BRINGS = {
     "alkstore-celery": {
-        *("alkstore-celery", "alkstore-core", "attrs", "cattrs", "cronsim", "msgspec", "tzdata"),
-        *("amqp", "billiard", "celery", "click", "click-didyoumean", "click-plugins", "click-repl"),
-        *("kombu", "prompt-toolkit", "python-dateutil", "six", "typing-extensions"),
+        *CORE,
+        *("alkstore-celery", "amqp", "billiard", "celery", "click", "click-didyoumean"),
+        *("click-plugins", "click-repl", "kombu", "prompt-toolkit", "python-dateutil", "six"),
         *("tzlocal", "vine", "wcwidth"),
     },
     "alkstore-contract": {
-        *(
-            "alkstore-contract",
-            "alkstore-core",
-            "attrs",
-            "cattrs",
-            "cronsim",
-            "msgspec",
-            "hypothesis",
-            "iniconfig",
-        ),
-        *("markdown-it-py", "mdurl", "packaging", "pluggy", "pygments", "pytest", "rich"),
-        *("sortedcontainers", "typing-extensions", "tzdata"),
+        *CORE,
+        *("alkstore-contract", "hypothesis", "iniconfig", "markdown-it-py", "mdurl", "packaging"),
+        *("pluggy", "pygments", "pytest", "rich", "sortedcontainers"),
     },
-    "alkstore-core": {
-        "alkstore-core",
-        "attrs",
-        "cattrs",
-        "cronsim",
-        "msgspec",
-        "typing-extensions",
-        "tzdata",
-    },
-    "alkstore-localstores": {
-        *("alkstore-core", "alkstore-localstores", "attrs", "cattrs", "cronsim", "msgspec"),
-        *("greenlet", "sqlalchemy", "typing-extensions", "tzdata"),
-    },
-    "alkstore-mem": {
-        *("alkstore-core", "alkstore-mem", "attrs", "cattrs", "cronsim", "msgspec"),
-        *("greenlet", "sqlalchemy", "typing-extensions", "tzdata"),
-    },
-    "alkstore-postgres": {
-        *(
-            "alembic",
-            "alkstore-core",
-            "alkstore-postgres",
-            "asyncpg",
-            "attrs",
-            "cattrs",
-            "cronsim",
-            "msgspec",
-        ),
-        *("greenlet", "mako", "markupsafe", "sqlalchemy", "typing-extensions", "tzdata"),
-    },
-    "alkstore-sqlite": {
-        *("aiosqlite", "alkstore-core", "alkstore-sqlite", "attrs", "cattrs", "cronsim", "msgspec"),
-        *("greenlet", "sqlalchemy", "typing-extensions", "tzdata"),
-    },
+    "alkstore-core": CORE,
+    "alkstore-localstores": {*SQL, "alkstore-localstores"},
+    "alkstore-mem": {*SQL, "alkstore-mem"},
+    "alkstore-postgres": {*SQL, "alembic", "alkstore-postgres", "asyncpg", "mako", "markupsafe"},
+    "alkstore-sqlite": {*SQL, "aiosqlite", "alkstore-sqlite"},
 }
 
 IMPORT_ALL_BUT_SQL = """

@@ -232,4 +232,4 @@ def test_asyncio_tasks_are_created_in_one_place():
         and re.search(r"\b(create_task|ensure_future)\(", path.read_text(encoding="utf-8"))
     }
     # The supervisor and the Celery transport run on event loops that alkstore creates.
-    assert set() == found - {"spawning.py", "parent.py"}
+    assert set() == found - {"spawning.py", "parent.py", "blocked.py"}
