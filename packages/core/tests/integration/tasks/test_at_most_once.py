@@ -362,7 +362,7 @@ async def test_a_cancel_after_the_start_is_logged(app, caplog, starts, hang, opt
 
 
 @on_memory
-@pytest.mark.parametrize("ending", ["sees it", "times out", "succeeds"])
+@pytest.mark.parametrize("ending", ["sees it", "returns late", "returns"])
 async def test_a_cancel_of_a_plain_function_is_logged_unless_it_succeeds(
     app, clock, caplog, ending
 ):
@@ -380,9 +380,9 @@ async def test_a_cancel_of_a_plain_function_is_logged_unless_it_succeeds(
         await until(lambda: jobs)
         await ref.cancel()
         await until(lambda: jobs[0]._context.cancellation)
-        if ending == "times out":
+        if ending == "returns late":
             await clock.advance(5)
             await until(lambda: logged(caplog, "job.left_running"))
         release.set()
-        await reaches(ref, state="succeeded" if ending == "succeeds" else "cancelled")
-    assert len(logged(caplog, "job.cancelled_after_start")) == (ending != "succeeds")
+        await reaches(ref, state="cancelled" if ending == "sees it" else "succeeded")
+    assert len(logged(caplog, "job.cancelled_after_start")) == (ending == "sees it")

@@ -14,6 +14,7 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, EnqueueOpts, Fail, Retry, current_job
+from alkstore_core._job_records.history import CRASHED
 from alkstore_core._store.records import Records
 from alkstore_core._supervisor.process import Report
 from alkstore_core._supervisor.recovery import recover
@@ -219,7 +220,7 @@ class TestOnDead(OnEveryEngine):
         await (await queue.claim_one("0.2")).fail("ValueError")
         await task.enqueue("crash")
         await queue.claim_one("child")
-        await recover(store, Report(pid=0, worker_ids=["child"]), "died")
+        await recover(store, Report(pid=0, worker_ids=["child"]), f"{CRASHED}exit status 1")
         await task.enqueue("lost host")
         await queue.claim_one("killed")
         await clock.advance(61)
@@ -231,7 +232,7 @@ class TestOnDead(OnEveryEngine):
         await Records(store).prune()
         await drain(app)
         assert sorted((dead.arguments["cause"], dead.error) for dead in alerts) == [
-            ("crash", "died"),
+            ("crash", "worker process died: exit status 1"),
             ("expiry", "expired"),
             ("lost host", "max attempts exceeded"),
             ("older worker", "ValueError"),

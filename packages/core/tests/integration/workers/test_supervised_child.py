@@ -29,6 +29,9 @@ class Activity:
     def is_finished(self):
         return bool(self.stuck())
 
+    def is_blocked(self):
+        return False
+
     def started(self):
         return 1
 

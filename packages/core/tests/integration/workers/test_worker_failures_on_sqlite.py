@@ -183,10 +183,11 @@ async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled)
 @pytest.mark.timeout(120)
 @pytest.mark.realtime
 async def test_worker_that_cannot_renew_its_claims_cancels_its_handlers(path):
-    """Another connection holds SQLite's write lock, so workers cannot renew the claims of their
-    running jobs. The workers therefore cancel those jobs' handlers. Once the lock is free, each job
-    runs again, after its first run has ended.
+    """Another connection holds SQLite's write lock, and a file is in the way of the directory for
+    deferred renewals. The workers therefore cancel their jobs' handlers. Once the lock is free,
+    each job runs again, after its first run has ended.
     """
+    path.with_name(f"{path.name}-renewals").touch()
     visibility, jobs = 3, 5
     began, gone = collections.defaultdict(list), {}
     all_begun = asyncio.Event()

@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import django
@@ -18,7 +19,7 @@ django.setup()
 
 from alkstore_core.django import app  # noqa: E402
 
-release, pool = threading.Event(), ThreadPoolExecutor(1)
+pool = ThreadPoolExecutor(1)
 sessions, wrapped, handled = [], [], asyncio.Queue()
 
 
@@ -53,8 +54,8 @@ THREADS = {
 
 @app.task(timeout=0.2, max_attempts=1)
 async def stuck() -> None:
-    """Wait in a thread until the script ends."""
-    await sync_to_async(release.wait)()
+    """Wait in a thread for longer than the timeout."""
+    await sync_to_async(time.sleep)(1)
 
 
 @app.task(keep_result=60, max_attempts=1)
@@ -102,7 +103,6 @@ async def main():
         try:
             await asyncio.wait_for(scenario(store), 90)
         finally:
-            release.set()
             stop.stop()
             await worker
 
