@@ -136,7 +136,7 @@ def _purge(state: ColumnElement[str]) -> Delete:
 PURGE_READY = _purge(READY)
 PURGE_DELAYED = _purge(DELAYED)
 
-live_or_dead = (
+live_or_dead: tuple[Select[Any], ...] = (
     select(*job_columns).where(jobs.c.id == argument("id"), of_queue),
     select(*(dead_jobs.c[column.name] for column in jobs.c), dead_jobs.c.died_at).where(
         dead_jobs.c.id == argument("id"), dead_jobs.c.queue == argument("queue")
