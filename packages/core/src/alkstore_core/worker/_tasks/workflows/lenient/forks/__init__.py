@@ -1,1 +1,0 @@
-"""Branches of `map`, `parallel` and `race` that await anything, or have no checkpoint."""
