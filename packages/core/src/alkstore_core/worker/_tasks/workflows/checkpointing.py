@@ -1,0 +1,50 @@
+"""Know which `App.task` functions use checkpoints, so that their jobs read them before they start.
+
+A function can return before its first checkpoint, and so skip the steps that it has left to do. The
+job can only be held for that if its records have been read, which other tasks should not pay for.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from alkstore_core._job_records import layout
+from alkstore_core._store.records import record
+from alkstore_core.support.stored_names import CHECKPOINTING_PREFIX
+
+if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import Settlement
+    from alkstore_core.worker._loop.state import Run
+
+
+class CheckpointingTasks:
+    """The tasks of one store whose jobs have entered a checkpoint."""
+
+    def __init__(self) -> None:
+        self.names: set[str] = set()
+        self._stored: set[str] = set()
+
+    async def load(self, records: Records) -> None:
+        """Read the names that workers have stored."""
+        async for each in records.scan(CHECKPOINTING_PREFIX):
+            self._stored.add(each.key.removeprefix(CHECKPOINTING_PREFIX))
+        self.names |= self._stored
+
+    def with_name(self, name: str, settlement: Settlement) -> Settlement:
+        """Add a task that has entered a checkpoint, and store its name with a job's outcome."""
+        if name in self._stored:
+            return settlement
+        self.names.add(name)
+        self._stored.add(name)
+        write = record(CHECKPOINTING_PREFIX + name, None)
+        return settlement._replace(records=(*settlement.records, write))
+
+    async def refresh(self, records: Records, runs: list[Run]) -> None:
+        """Add the tasks of these jobs, if another worker has stored their names since `load`.
+
+        A job's wait also counts, because it can be older than the stored names.
+        """
+        names = {layout.wait(run.ref): run.route.executor.task_of(run.job) or "" for run in runs}
+        names |= {CHECKPOINTING_PREFIX + name: name for name in names.values()}
+        self.names.update([names[each.key] async for each in records.get_many(list(names))])

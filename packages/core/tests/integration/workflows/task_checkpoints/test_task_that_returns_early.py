@@ -1,0 +1,94 @@
+"""A task that returns before its first checkpoint is held if it has saved any, in any worker."""
+
+import pytest
+from deployment_rig import assert_held
+from flow_rig import stored_job
+from task_rig import reaches, running
+from waiting import until
+
+from alkstore_core import App, Fail, current_job
+from alkstore_core._store.records import Records
+from alkstore_core.support.stored_names import CHECKPOINTING_PREFIX
+from alkstore_mem.testing import drain
+
+
+def checkout(store, effects, ending):
+    """Return a new App and its task, which pays, awaits `ending(job)` and ships."""
+    app = App(store)
+
+    @app.task(name="checkout", keep_result="1h", backoff=0)
+    async def task() -> None:
+        if "paid" in effects:
+            return
+        job = current_job()
+        await job.step("pay", effects.append, "paid")
+        await ending(job)
+        await job.step("ship", effects.append, "shipped")
+
+    return app, task
+
+
+async def waits(job):
+    await job.wait_for("packed")
+
+
+async def fails(_job):
+    raise Fail("no courier")
+
+
+async def go_on(store, ref, ending):
+    """Make the job ready again."""
+    if ending is waits:
+        assert await ref.signal("packed")
+    else:
+        assert await store.queue("checkout").redrive((await stored_job(store, ref)).id)
+
+
+async def becomes_held(ref):
+    async def error():
+        return ((await ref.status()).last_error or "").startswith("held: ")
+
+    await until(error)
+    assert_held(await ref.status(), "'pay'")
+
+
+@pytest.mark.parametrize("ending", [waits, fails])
+@pytest.mark.parametrize("in_worker", [False, True])
+async def test_a_later_worker_holds_it(store, ending, in_worker):
+    """Nothing on a redriven job says that it has run before, so the task's name is stored."""
+    effects = []
+    app, task = checkout(store, effects, ending)
+    ref = await task.enqueue()
+    await drain(app, collect_errors=True)
+    await go_on(store, ref, ending)
+    app, _ = checkout(store, effects, ending)
+    if in_worker:
+        async with running(app):
+            await becomes_held(ref)
+    else:
+        await drain(app, collect_errors=True)
+        assert_held(await ref.status(), "'pay'")
+    assert effects == ["paid"]
+
+
+async def test_a_suspended_job_is_held_without_the_stored_name(store, clock):
+    """A worker may have started before the name was stored, or 1.0 may have suspended the job."""
+    effects = []
+    app, task = checkout(store, effects, waits)
+    ref = await task.enqueue()
+    await drain(app)
+    assert await Records(store).reader().delete_record(CHECKPOINTING_PREFIX + "checkout", None)
+    await clock.advance(5)
+    await go_on(store, ref, waits)
+    async with running(checkout(store, effects, waits)[0]):
+        await becomes_held(ref)
+
+
+async def test_a_job_without_checkpoints_may_return_early(store):
+    """Its task has checkpoints, but this job has saved none."""
+    effects = []
+    app, task = checkout(store, effects, waits)
+    await task.enqueue()
+    await drain(app)
+    async with running(checkout(store, effects, waits)[0]):
+        await reaches(await task.enqueue(), state="succeeded")
