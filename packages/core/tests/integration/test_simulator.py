@@ -40,6 +40,7 @@ def simulate(*arguments, module="simulator", status=0, **environment):
         ("mem", 0, 15, "--branches"),
         ("mem", 100, 12, "--branches --always strict"),
         ("mem", 200, 8, "--branches --always switch"),
+        ("mem", 300, 12, "--branches --always asyncio"),
         ("mem", 0, 7, "--holds"),
         ("mem", 40, 4, "--consumers"),
         ("mem", 2, 1, "--consumers"),  # A worker commits late, during a move.
@@ -260,12 +261,13 @@ def test_job_that_ends_after_a_failover_lost_its_claim_keeps_its_turn(tmp_path):
 
 @pytest.mark.parametrize("takes", [2.5, 7])
 def test_step_that_lost_a_race_still_counts_towards_global_concurrency(takes, tmp_path):
-    """A simulated workflow with `global_concurrency=1` races two branches, and goes on as soon as
-    one ends. The losing branch is a `def` step, whose thread cannot be stopped and keeps running. A
-    second job of that workflow does not start until that thread has ended.
+    """A simulated workflow with `global_concurrency=1` races two branches. The losing branch is a
+    `def` step, whose thread cannot be stopped and outlasts the job's timeout. A second job of that
+    workflow does not start until that thread has ended.
     """
     step = {"do": "step", "name": "step1", "takes": takes, "plain": True}
-    race = {"do": "parallel", "name": "parallel2", "style": "race", "branches": [[step], []]}
+    rival = {"do": "step", "name": "step3"}
+    race = {"do": "fork", "name": "fork2", "style": "race", "branches": [[step], [rival]]}
     scenario = {
         "seed": 1,
         "tasks": {"t0": {"options": {"global_concurrency": 1, "timeout": 2}, "body": [race]}},
@@ -361,35 +363,6 @@ def test_sender_that_cannot_see_the_deadline_is_heard(tmp_path, server_url):
     arguments = ("--engine", "postgres", "--no-shrink", "--keep-going", "--verbose", "--replay")
     log = simulate(*arguments, *tmp_path.glob("*.py"), ALKSTORE_TEST_POSTGRES=server_url)
     assert log.count("-> True") == 2
-
-
-def test_workflow_that_gave_up_a_wait_takes_the_same_path_in_a_replay(tmp_path):
-    """A simulated workflow waits for something, such as a signal, but gives up after a time limit
-    and runs a fallback step. Later, the workflow is replayed from its saved checkpoints. The replay
-    takes the same path: the fallback step runs only once in all, and the job does not die.
-    """
-    wait, sleep = {"do": "wait", "name": "wait1"}, {"do": "sleep", "name": "sleep1", "seconds": 10}
-    step = {"do": "step", "name": "step1", "takes": 5}
-    cases = [
-        ("against_io", 2, [wait], []),
-        ("against_sleep", 6, [wait], []),
-        ("against_sleep", 100, [wait], []),
-        ("against_sleep", 13, [sleep, step], []),
-        ("poll", 6, [sleep], []),
-        ("poll_to_end", 6, [sleep], []),
-        ("poll_to_end", 12, [sleep], [{"do": "outage", "after": 10, "seconds": 2}]),
-        ("against_io", 0.05, [step], [{"do": "freeze", "after": 0.3, "seconds": 9}]),
-    ]
-    for n, (style, limit, branch, faults) in enumerate(cases):
-        race = {"do": "parallel", "name": "parallel1", "style": style, "limit": limit}
-        race |= {"branches": [branch], "otherwise": [step | {"name": "step2"}]}
-        task = {"options": {"visibility_timeout": 6}, "body": [race, sleep | {"name": "sleep2"}]}
-        events = [{"do": "enqueue", "job": "j0", "task": "t0"}, *faults]
-        scenario = {"seed": n, "brief": True, "tasks": {"t0": task}, "events": events}
-        (tmp_path / f"{n}.py").write_text(repr(scenario))
-    log = simulate("--replay", *tmp_path.glob("*.py"), "--no-shrink", "--verbose")
-    assert log.count("gets step2") == len(cases)
-    assert "job.dead" not in log
 
 
 def outage_scenarios():

@@ -3,7 +3,7 @@
 | Module | Role |
 |---|---|
 | `scenarios`, `branching`, `bursts`, `programs` | Generate a scenario, which is plain data |
-| `source`, `patterns` | Write the scenario's tasks as Python modules |
+| `source` | Writes the scenario's tasks as Python modules |
 | `probe` | What those tasks call: the outside world, which records what it sees |
 | `history`, `facts` | What happened, and which jobs a fault has touched |
 | `simulation`, `world`, `process` | Run one scenario, on workers and a client |
@@ -17,7 +17,7 @@
 | `episodes` | Adds `at_most_once`, cancels in last attempts and executor calls to a scenario |
 | `planted_attempts` | Plants bugs in those, and in the finality of `save_offset_tx` |
 | `replacing` | Generates, runs and checks the scenarios for `replace=True` |
-| `strictness` | Rewrites a scenario's workflows for `App.workflow` |
+| `strictness` | Makes a scenario's workflows follow the rules, and chooses their decorator |
 | `holds` | Generates, runs and checks deploys that change such a workflow or break its rules |
 | `conversations` | The same for messages, published values, clean-ups and successors |
 | `consumers` | The same for stream consumers and their operator |

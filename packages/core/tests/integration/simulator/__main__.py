@@ -36,7 +36,7 @@ def parse(arguments=None):
     """Return the command's options."""
     parser = argparse.ArgumentParser(prog="simulator", description=__doc__)
     add = parser.add_argument
-    features = [*FEATURES, *EPISODES, "unsaved_races", "strict", "switch", "holds", "logs"]
+    features = [*FEATURES, *EPISODES, "strict", "switch", "holds", "logs"]
     features.append("blocked_loops")
     add("--engine", choices=DATABASES, default="mem")
     add("--seed", type=int, help="the first seed (default: a random one)")

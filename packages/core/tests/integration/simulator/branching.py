@@ -21,8 +21,8 @@ def generate_branching(seed, without=(), always=()):
     """Return the scenario of a seed. A quarter of them use asyncio's branches instead of forks."""
     rng = random.Random(seed)
     features = {name for name, share in _SHARES.items() if rng.random() < share}
-    if rng.random() < 0.25 or "unsaved_races" in always:
-        features |= {"parallel", "asyncio", *["unsaved_races"] * (seed % 2 == 0)}
+    if rng.random() < 0.25 or "asyncio" in always:
+        features |= {"parallel", "asyncio"}
     else:
         features.add("forks")
     if seed % 4 == 1:  # Make waits end while a sibling runs.
@@ -30,7 +30,7 @@ def generate_branching(seed, without=(), always=()):
     generator = _Branching(rng, {*features, *always, "traps"} - set(without), set(always))
     # The checks of the clean-up take as long as the rest of such a scenario.
     scenario = {"seed": seed, "brief": seed % 20 > 0, **generator.small_scenario(without)}
-    return with_strict(scenario, without, always)
+    return with_strict(scenario, without, {*always, *features & {"asyncio"}})
 
 
 class _Branching(Generator):

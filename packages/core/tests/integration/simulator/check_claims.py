@@ -72,7 +72,7 @@ def _usual_outcome(history, job, claim):
         expected, kind = "ack", None
     elif overtime > -0.02 and kind and history.is_sound(claim):
         expected, kind = failure, "timeout"
-    elif run.is_disturbed or run.ending in {"interrupted", "rejected"}:
+    elif run.is_disturbed or run.ending == "interrupted":
         return None
     elif is_single and kind == "snooze":
         expected, kind = "dead", None
@@ -186,9 +186,7 @@ def _step_delays(history, job):
     """A step's backoff doubles, as a job's does."""
     if job.hurried or job.was_redriven(0, math.inf) or history.was_touched(job):
         return
-    for name in {
-        call.name for call in job.calls if call.outcome == "error" and "bare" not in call.name
-    }:
+    for name in {call.name for call in job.calls if call.outcome == "error"}:
         calls = [call for call in job.calls if call.name == name]
         for attempt, (call, later) in enumerate(itertools.pairwise(calls), 1):
             least, _ = retry_delays(history.options(job, name), call.outcome, attempt)

@@ -3,7 +3,7 @@
 import itertools
 import math
 
-from .model import TIMED_OUT, TIMERS, branches_of, forks_around, retry_delays, signal_of
+from .model import branches_of, forks_around, retry_delays, signal_of
 from .workflow import Workflow
 
 
@@ -108,22 +108,8 @@ def _arguments(workflow, run):
     for call in workflow.calls:
         given, used = run.arguments.get(call.name), call.run.arguments.get(call.name)
         is_saved = call.name in run.seen and run.seen[call.name].value == call.value
-        if is_saved and given != used and not _may_have_started_late(workflow, call):
+        if is_saved and given != used:
             yield f"gave {given} to {call.name}, and got the value for {used}"
-
-
-def _may_have_started_late(workflow, call):
-    """Return whether a redrive has put a step's nested fork beyond a `map`'s concurrency."""
-    if call.run.worker.version in workflow.history.scenario["tasks"][workflow.job.task].get(
-        "strict", ()
-    ):
-        return False
-    # Limitation: under `App.task`, a branch that is not known to have checkpoints waits for room
-    # before it starts. Replays know that it has some, and start it at once, so it reads shared
-    # state earlier.
-    outer = forks_around(workflow.body, call.name)[:-1]
-    is_beyond = any(index >= (node.get("concurrency") or math.inf) for node, _, index in outer)
-    return is_beyond and workflow.job.was_redriven(0, call.began)
 
 
 def _live_waits(workflow, run):
@@ -135,9 +121,8 @@ def _live_waits(workflow, run):
             continue  # It only waits for its turn in a replay.
         forks = forks_around(workflow.body, name)
         for due, ended in _waits(workflow, run, name):
-            # In a race, an overdue wait gives its rivals the time that they would have had. With
-            # asyncio, it waits for a replay to repeat the timers that came before.
-            may_be_delayed = workflow.is_opaque or any(f["style"] == "race" for f, _, _ in forks)
+            # In a race, an overdue wait gives its rivals the time that they would have had.
+            may_be_delayed = any(f["style"] == "race" for f, _, _ in forks)
             late = history.unlocked_seconds(max(due, entered), min(ended, run.ended))
             if late > 2 * history.margin and not (
                 may_be_delayed and run is not workflow.job.runs[0]
@@ -168,7 +153,7 @@ def _waits(workflow, run, name):
 
 def _suspension(workflow, run):
     """A job frees its slot as soon as all its branches wait."""
-    if run.ending == "suspended" and run.branches and not workflow.is_opaque:
+    if run.ending == "suspended" and run.branches:
         times = [at for at, *_ in (*run.entered.values(), *run.seen.values())]
         since = max(times + [call.ended for call in run.calls])
         idle = workflow.history.unlocked_seconds(since, run.ended)
@@ -179,12 +164,12 @@ def _suspension(workflow, run):
 def _order(workflow):
     """Every run gives the branches of a fork their outcomes in the same order."""
     job = workflow.job
-    if workflow.is_opaque or workflow.history.has_new_code(job):
+    if workflow.history.has_new_code(job):
         return
     orders = [
         (run, [n for n in run.seen if n in run.entered and forks_around(workflow.body, n)])
         for run in job.runs
-        if run.branches and run.ending != "rejected"
+        if run.branches
     ]
     for (run, first), (later, second) in itertools.combinations(orders, 2):
         differs = any(a != b for a, b in zip(first, second, strict=False))
@@ -193,7 +178,7 @@ def _order(workflow):
 
 
 def _winners(workflow):
-    """A branch does not beat a rival or an asyncio timer that was certain to end before it."""
+    """A branch does not beat a rival that was certain to end before it."""
     history, job = workflow.history, workflow.job
     is_touched = history.was_touched(job) or any(run.is_disturbed for run in job.runs)
     if (
@@ -205,32 +190,24 @@ def _winners(workflow):
         return
     for name, pairs in workflow.seen.items():
         node, (seen, run) = workflow.node(name), pairs[-1]
-        if node.get("style") in TIMERS and seen.value != TIMED_OUT and run.ending == "returned":
-            limit = max(node.get("limit", 1), node.get("later", 0))
-        elif node["do"] == "fork" and node["style"] == "race" and not seen.failed:
-            began = min(each.entered[name][1] for each in job.runs if name in each.entered)
-            ends = (_latest_end(workflow, began, *each) for each in branches_of(node, name))
-            limit = min(ends) - began
-        else:
+        if node.get("style") != "race" or seen.failed:
             continue
+        began = min(each.entered[name][1] for each in job.runs if name in each.entered)
+        limit = min(_latest_end(workflow, began, *each) for each in branches_of(node, name)) - began
         nodes, at = branches_of(node, name)[seen.value]
         passed = [each["name"] + at for each in nodes if each["name"] + at in run.seen]
-        # Limitation: `asyncio.timeout` starts again after a suspension for a step's retry.
-        steps = {each for each in passed if workflow.node(each)["do"] in {"step", "transaction"}}
-        restarts = (r.ended for r in job.runs if steps.intersection(r.parked))
-        since = max(restarts, default=0) if node.get("style") == "timeout" else 0
-        least = sum(_least_seconds(workflow, each, since) for each in passed)
+        least = sum(_least_seconds(workflow, each) for each in passed)
         if least > limit + history.margin:
             yield "branch winner", f"{name} of {job} was won in {least:.1f} s, not {limit:.1f} s"
 
 
-def _least_seconds(workflow, name, since):
+def _least_seconds(workflow, name):
     node = workflow.node(name)
     if node["do"] == "sleep":
         return node.get("seconds", 1)
     if node["do"] == "wait":
         return node.get("timeout", 0) * workflow.seen[name][-1][0].failed
-    return sum(c.ended - c.began for c in workflow.calls if c.name == name and c.began > since)
+    return sum(c.ended - c.began for c in workflow.calls if c.name == name)
 
 
 def _latest_end(workflow, end, nodes, at):
@@ -240,7 +217,7 @@ def _latest_end(workflow, end, nodes, at):
         name = node["name"] + at
         if any(map(node.get, ("fails", "using", "only", "then", "otherwise"))):
             return math.inf
-        if node["do"] in {"step", "bare"}:
+        if node["do"] == "step":
             end += node.get("takes", 0) + history.margin
         elif node["do"] in {"sleep", "wait"} and node is nodes[0]:
             sent = [history.wall_at(s.ended) for s in workflow.accepted(signal_of(node, name))]

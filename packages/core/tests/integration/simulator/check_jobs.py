@@ -75,8 +75,7 @@ def _deaths(history, job):
         is_scripted |= "timed out" in error and any(c.outcome == "timeout" for c in job.calls)
         is_troubled = history.was_touched(job, before=at)
         if not (
-            history.may_reject(job, error)
-            or history.died_of_loss(job, error)
+            history.died_of_loss(job, error)
             or explains_death(history, job, error)
             or (is_troubled and ONE_START in error)
             or (is_scripted and any(run.ending == "raised" for run in runs))

@@ -8,7 +8,7 @@ from collections import Counter
 from .check_last_cancels import must_be_cancelled
 from .check_limits import LIMITS
 from .loop import PROCESS
-from .model import COORDINATED, ancestors, has_unsaved_race, is_opaque, stored_name, walk
+from .model import stored_name, walk
 
 _OF_FAILURES = {"job.dead", "job.failed", "step.failed"}
 _OF_TIMEOUTS = {"job.left_running", "job.raised_late", "job.lost", "settling.late"}
@@ -18,8 +18,6 @@ _OF_FAILOVERS = {"epoch.changed", "job.commits_lost"}
 _OF_CLAIMS = {
     "job.isolated": lambda history, claim: history.may_be_suspect(claim),
     "branch.failed": lambda _, claim: claim.run and claim.run.branches and claim.run.parked,
-    "branch.left": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
-    "branch.paced": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
     "job.saved_late": lambda history, claim: claim.action == "ack" and not history.is_sound(claim),
     "job.hung": lambda history, claim: (
         claim.run and history.hangs_at(claim.run) < claim.run.busy_until
@@ -32,17 +30,6 @@ _OF_CLAIMS = {
     "deploy.check_failed": lambda _, claim: claim.has_typo,
 }
 """For each of these events, whether a claim of its job explains it."""
-_OF_TASKS = {
-    "workflow.other_items": lambda node: node.get("style") == "map",
-    "branch.skipped": lambda node: (
-        node["do"] == "bare"
-        or (node["do"] == "skip" and node.get("raises"))
-        or (node["do"] == "fork" and any(map(_may_lack_checkpoints, _branches(node))))
-    ),
-    "branch.asyncio": lambda node: node["do"] == "parallel",
-    "branch.clean_up": lambda node: (node["do"], node.get("style")) == ("fork", "race"),
-}
-"""For each warning that a worker gives once per `App.task`, whether a node explains it."""
 _BUGS = (AttributeError, TypeError, NameError, KeyError, IndexError, AssertionError, ValueError)
 _PLACES = re.compile(r"\nfuture: .*| at 0x\w+|<_Task .*>|/\S*/(?=shop_|simulator/)")
 """The paths and addresses in a message, which differ between two runs of a seed."""
@@ -65,12 +52,11 @@ def check_logs(history):
     for worker in history.workers:
         claims = [claim for claim in history.all_claims if claim.worker is worker]
         for record in worker.records:
-            if not (record.event in _OF_TASKS or _is_explained(history, worker, claims, record)):
+            if not _is_explained(history, worker, claims, record):
                 yield f"log {record.event}", f"{worker} logged {record.getMessage()}"
         for claim in claims:
             if claim.run and claim.is_saved and history.is_sound(claim):
                 yield from _failures(history, claim)
-        yield from _warnings(history, worker, claims)
         yield from _shutdown(history, worker, claims)
         yield from _load(history, worker, claims)
     yield from _deaths(history)
@@ -80,39 +66,18 @@ def is_rejected_check(history, job, record):
     """Return whether a record says that a job keeps its wait, after a deploy that is rejected."""
     if record.event != "deploy.check_failed":
         return False
-    # Limitation: a branch without checkpoints is known to be a step only once it has ended. If it
-    # times out, the run is therefore still a check, and the job goes back to its wait.
-    runs = (run for run in job.runs if run.began < record.at < run.claim.settled)
-    calls = [call for run in runs if run.claim.row.id == record.job_id for call in run.calls]
-    is_bare = bool(calls) and all(call.name.startswith("bare") for call in calls)
     # Limitation: if a deploy removes the wait for which a failed fork was waiting, the check raises
     # that saved failure. The job then dies only when the wait ends.
     body = history.body(job)
     waits = [node for node, path in walk(body) if node.get("only") == 1 and path]
     is_removed = any(node["do"] in {"sleep", "wait"} for node in waits)
-    if is_removed and record.error.startswith("TaskFailed") and history.has_new_code(job):
-        return True
-    # Limitation: `App.workflow` does not save the failure of a branch that calls `job.skip()`. If a
-    # deploy changes to `App.task`, the check raises it, and the job goes back to its wait.
-    was_strict = history.scenario["tasks"][job.task].get("strict") == [1]
-    if was_strict and history.has_switched(job) and "scripted failure of skip" in record.error:
-        return True
-    return (is_bare and "timed out" in record.error) or history.may_reject(job, record.error)
+    return is_removed and record.error.startswith("TaskFailed") and history.has_new_code(job)
 
 
 def was_rejected_check(history, run):
     """Return whether a run only found that new code cannot replay the job, which waits on."""
     records = (each for each in run.worker.records if run.began < each.at < run.claim.settled)
     return any(is_rejected_check(history, run.job, each) for each in records)
-
-
-def _branches(fork):
-    return fork.get("branches") or [fork["body"]]
-
-
-def _may_lack_checkpoints(branch):
-    kinds = {"step", "transaction", "sleep", "wait", "children", "fork"}
-    return not any(node["do"] in kinds and "only" not in node for node in branch)
 
 
 def _is_explained(history, worker, claims, record):
@@ -124,12 +89,6 @@ def _is_explained(history, worker, claims, record):
 
 
 def _has_cause(history, worker, claims, record):
-    if record.name == "asyncio":
-        # A generated task ignores the failure of a branch that has lost a race.
-        is_own = "coro=<part" in record.msg or "coro=<as_completed" in record.msg
-        # So does one in a fork, which is unwound because the job is rejected for it.
-        is_mixed = any(claim.run and _mixes_branches(history, claim.run) for claim in claims)
-        return is_own and (isinstance(record.exc_info[1], Exception) or is_mixed)
     if record.event == "job.cancelled_instead_of_dead":
         # The worker that finds the death need not be the one that had the job.
         # Find it by its ref, because a copy gives it another row id.
@@ -170,7 +129,7 @@ def _is_cut(history, run, record):
     has_late_call = record.event == "thread.raised_late" and any(
         call.ended < record.at and call.outcome != "ok" for call in run.calls
     )
-    may_abandon = history.may_be_cancelled(run.job, record.at) or is_opaque(history.body(run.job))
+    may_abandon = history.may_be_cancelled(run.job, record.at)
     has_left_thread = record.event == "job.left_running" and run.ended < record.at < run.busy_until
     return run.is_disturbed or ((has_late_call or has_left_thread) and may_abandon)
 
@@ -206,21 +165,6 @@ def _failures(history, claim):
     is_marked &= not Counter(failed) - Counter(steps)
     if steps != failed and not (is_marked or run.is_disturbed or history.may_be_cancelled(run.job)):
         yield "failure log", f"{failed} of {run.job} failed, but it logged {steps}"
-
-
-def _warnings(history, worker, claims):
-    """A worker warns once about an `App.task` whose code gives it a cause."""
-    names = {claim.row.id: claim.task for claim in claims}
-    records = (r for r in worker.records if not _is_of_lost_claim(history, worker, r))
-    counts = Counter((r.event, names[r.job_id]) for r in records if r.event in _OF_TASKS)
-    for (event, name), count in counts.items():
-        task = history.scenario["tasks"][name]
-        causes = [node for node, _ in walk(task.get("body", [])) if _OF_TASKS[event](node)]
-        if "strict" in task:  # It follows the rules, but `App.task` skips a branch that has raised.
-            is_lenient = worker.version not in task["strict"]
-            causes = [node for node in causes if node["do"] == "skip" and is_lenient]
-        if count > bool(causes):
-            yield f"log {event}", f"{worker} logged it {count} times for {name}"
 
 
 def _deaths(history):
@@ -265,29 +209,8 @@ def _shutdown(history, worker, claims):
         each.began < worker.exited and worker.ended < each.ended for each in history.transactions
     ):
         yield "shutdown", f"{worker} took {worker.exited - worker.ended:.2f} s to stop"
-    # After a failure, `asyncio.gather` leaves the other tasks running, as it does in any program.
-    # `as_completed` never cancels its tasks.
-    has_failed = any(
-        run.ending == "rejected" or any(seen.failed for seen in run.seen.values()) for run in runs
-    )
-    has_failed |= any(_mixes_branches(history, run) for run in runs)
-    # A branch that outlives its job raises at its next checkpoint, which is such a failure too.
-    has_failed |= any(at > run.ended for run in runs for at, _ in run.entered.values())
-    # Limitation: a branch that polls or awaits I/O outlives its run until that await ends.
-    has_race = any(has_unsaved_race(history.body(run.job)) for run in runs)
-    # Limitation: after a suspension, it can then wait forever for a sibling that has unwound.
-    suspended = (history.body(run.job) for run in runs if run.ending == "suspended")
-    has_race |= any(node["do"] == "nap" for body in suspended for node, _ in walk(body))
-    spared = COORDINATED if has_failed or has_race else "as_completed"
-    left = [name for name in worker.left_tasks if not name.startswith(spared)]
-    if worker.has_left and left and all(run.claim.is_saved for run in runs):
-        yield "shutdown tasks", f"{worker} left {left} running"
-
-
-def _mixes_branches(history, run):
-    """Return whether a run had to be rejected, even if a cancellation then hid that error."""
-    paths = (ancestors(history.body(run.job), name) for name in run.entered)
-    return any({"fork", "parallel"} <= {node["do"] for node, _, _ in path} for path in paths)
+    if worker.has_left and worker.left_tasks and all(run.claim.is_saved for run in runs):
+        yield "shutdown tasks", f"{worker} left {worker.left_tasks} running"
 
 
 def _load(history, worker, claims):

@@ -29,9 +29,6 @@ def _step(workflow, name, seen, _run):
     if not seen.failed:
         values = [call.value for call in calls if call.outcome == "ok"]
         return seen.value not in values and f"it returned {values}"
-    if node["do"] == "bare":
-        is_own = seen.value.startswith("ServiceError") and any(call.has_failed for call in calls)
-        return not is_own and "it did not raise that"
     is_touched = workflow.history.was_touched(job, before=seen.at)
     if ONE_START in seen.value:
         may_be_cut = is_touched or any(each.is_disturbed for each in job.runs) or job.cancels
@@ -87,7 +84,7 @@ def _wait(workflow, name, seen, run):
         is_due = any(wall_at(each.ended) < earliest for each in sent)
     else:
         # The job's death opens the signal again.
-        deaths = [each.ended for each in job.runs if each.ending in {"raised", "rejected"}]
+        deaths = [each.ended for each in job.runs if each.ending == "raised"]
         opens_at = min((at for at in deaths if at > seen.at), default=math.inf)
         is_due = any(each.ended < opens_at for each in sent)
     if is_due and not run.is_disturbed:
@@ -121,16 +118,12 @@ def _may_fail(workflow, jobs, task):
         workflow.has_troubled_child(task)
         or "timeout" in history.scenario["tasks"][task].get("options", {})
         or history.may_be_cancelled(workflow.job)
-        or any(
-            job.cancels or any(run.ending in {"raised", "rejected"} for run in job.runs)
-            for job in jobs
-        )
+        or any(job.cancels or any(run.ending == "raised" for run in job.runs) for job in jobs)
     )
 
 
 _PROBLEMS = {
     "step": _step,
-    "bare": _step,
     "transaction": _step,
     "sleep": _sleep,
     "wait": _wait,

@@ -5,10 +5,7 @@ import math
 
 from .check_outcomes import outcomes
 from .model import (
-    TIMERS,
-    UNSAVED_RACES,
     Model,
-    ancestors,
     are_concurrent,
     enclosing,
     forks_around,
@@ -22,8 +19,8 @@ _FAILURES = ("TaskFailed", "TaskCancelled", "TimeoutError")
 
 def check_workflows(history):
     """Run this module's checks."""
-    checks = (_agreement, _effects, _abandoned_branches, _lost_races, outcomes, _meaning)
-    checks += (_endings, _redrives, _needless_runs, _signals, _exclusive_paths)
+    checks = (_agreement, _effects, _abandoned_branches, outcomes, _meaning)
+    checks += (_endings, _redrives, _needless_runs, _signals)
     for job in history.jobs.values():
         workflow = Workflow(history, job)
         for check in checks:
@@ -35,15 +32,7 @@ def _agreement(workflow):
     job = workflow.job
     for name, pairs in workflow.seen.items():
         node = workflow.node(name)
-        kept = pairs
-        if node.get("style") in UNSAVED_RACES:
-            continue  # See `_exclusive_paths`.
-        if workflow.is_opaque and node["do"] in {"try", "parallel"}:
-            # These are not checkpoints, so an outcome binds only once its run has been saved.
-            kept = [
-                (s, run) for s, run in pairs if run.ending != "rejected" and not run.is_disturbed
-            ]
-        for (seen, run), (later, later_run) in itertools.pairwise(kept):
+        for (seen, run), (later, later_run) in itertools.pairwise(pairs):
             if (seen.failed, seen.value) == (later.failed, later.value):
                 continue
             # New code may change which branch finishes first.
@@ -54,9 +43,9 @@ def _agreement(workflow):
             around = (
                 each for at in run.parked for _, each, _ in enclosing(workflow.body, at, "body")
             )
-            if (node.get("star") and name in around) or _is_won_by_a_nap(node, seen, run):
+            if node.get("star") and name in around:
                 continue
-            may_change = has_failure(seen) or node["do"] == "parallel"
+            may_change = has_failure(seen)
             is_open = may_change and workflow.final_at(name) > later_run.began
             # A run that lost its claim can go on with what it read before a redrive.
             is_stale = (run.is_disturbed or later_run.is_disturbed) and (
@@ -71,19 +60,8 @@ def _agreement(workflow):
                 yield f"runs disagree at {node['do']}", text
 
 
-def _is_won_by_a_nap(node, seen, run):
-    """Return whether `asyncio.sleep` decided a race of asyncio, and no checkpoint followed.
-
-    Limitation: nothing saves that winner, so a rival whose wait has ended since can win a replay.
-    """
-    if node["do"] != "parallel" or node.get("style") != "race":
-        return False
-    kinds = [each["do"] for each, _ in walk(node["branches"][seen.value])]
-    return kinds[-1:] == ["nap"] and all(at < seen.at for at, _ in run.entered.values())
-
-
 def _changes_branches(node):
-    return node["do"] in {"try", "parallel"} and any(
+    return node["do"] == "try" and any(
         "only" in inner and any("branches" in outer for outer, _ in path)
         for inner, path in walk([node])
     )
@@ -98,10 +76,10 @@ def _effects(workflow):
         if values and values[0].at < call.run.began:
             yield "effect repeats", f"{call.name} of {job} ran again after it was saved"
         is_cancelled = workflow.history.may_be_cancelled(job, call.run.busy_until + 1)
-        if is_cancelled or workflow.node(call.name)["do"] not in {"step", "bare"}:
+        if is_cancelled or workflow.node(call.name)["do"] != "step":
             continue
         is_overdue = call.ended - call.run.began > workflow.options.get("timeout", math.inf) - 1
-        if call.outcome == "interrupted" and not (is_overdue or _may_be_cut(workflow, call)):
+        if call.outcome == "interrupted" and not is_overdue:
             yield "step is interrupted", f"{call.name} of {job} was cancelled"
         # Of two overlapping deliveries, the one that lost its claim may save its failure first.
         is_overruled = any(
@@ -110,23 +88,8 @@ def _effects(workflow):
             if each.began < call.ended and each.ended > call.run.began
         )
         is_repeated = any(later.name == call.name for later in calls[index + 1 :])
-        # An abandoned thread can end before its job does: the function may await something else
-        # first, and a job that must not be overlapped keeps its claim until then.
-        is_unseen = workflow.node(call.name).get("plain") and call.name not in call.run.seen
-        is_late = call.ended > call.run.claim.settled or is_unseen
-        is_abandoned = is_late and call.run.claim.action == "dead"
-        is_dropped = is_overruled or (is_abandoned and _may_be_cut(workflow, call))
-        if call.outcome == "ok" and is_repeated and not is_dropped:
+        if call.outcome == "ok" and is_repeated and not is_overruled:
             yield "effect repeats", f"{call.name} of {job} ran again without a lost claim"
-
-
-def _may_be_cut(workflow, call):
-    """Return whether a call may lose a race without a checkpoint, or has met an asyncio timer."""
-    return any(
-        (node.get("style") in TIMERS and inside == 0)
-        or (node["do"] == "fork" and node["style"] == "race" and call.name.startswith("bare"))
-        for node, _, inside in ancestors(workflow.body, call.name)
-    )
 
 
 def _abandoned_branches(workflow):
@@ -134,48 +97,9 @@ def _abandoned_branches(workflow):
     for call in [call for call in workflow.calls if not call.run.is_disturbed]:
         if "only" in workflow.node(call.name) and workflow.history.has_new_code(workflow.job):
             continue  # A step that a deploy adds runs even before the point that the job reached.
-        for _, name, path in enclosing(workflow.body, call.name, "body"):
-            # `asyncio.gather` lets the other branches continue.
-            goes_on = any(n["do"] == "parallel" and n.get("style") != "group" for n, _ in path)
-            if not goes_on and workflow.final_at(name) < call.began:
+        for _, name, _ in enclosing(workflow.body, call.name, "body"):
+            if workflow.final_at(name) < call.began:
                 yield "abandoned branch", f"{call.name} of {workflow.job} ran after {name} caught"
-
-
-def _lost_races(workflow):
-    """A branch that was cancelled after losing a race goes no further in a later run."""
-    for call in workflow.calls:
-        for branch in range(3):
-            for node, name, path in enclosing(workflow.body, call.name, branch):
-                if name not in workflow.seen or _changes_branches(node):
-                    continue
-                seen, run = workflow.seen[name][0]
-                is_later = call.run.began > seen.at and not run.is_disturbed
-                is_reset = workflow.job.was_redriven(run.began, call.began)
-                is_nested = any("branches" in outer for outer, _ in path)
-                if seen.value != branch and is_later and not (is_reset or is_nested):
-                    yield "abandoned branch", f"{call.name} of {workflow.job} ran after {name}"
-
-
-def _exclusive_paths(workflow):
-    """After an effect on one path of an unsaved race, a run on the other one achieves nothing."""
-    taken = {}
-    for call in workflow.calls:
-        for node, name, block in ancestors(workflow.body, call.name):
-            if node.get("style") in UNSAVED_RACES and block != 0:
-                taken.setdefault(name, call)
-    for name, first in taken.items():
-        for seen, run in workflow.seen[name]:
-            is_new = run.worker.version != first.run.worker.version
-            may_differ = is_new and _changes_branches(workflow.node(name))
-            if may_differ or seen.value == first.run.seen[name].value:
-                continue
-            later = [
-                call.name
-                for call in run.calls
-                if call.began > seen.at and not workflow.is_beside(name, call.name)
-            ]
-            if later or (run.ending == "returned" and run.claim.is_saved):
-                yield "both paths", f"{workflow.job} ran {first.name}, and {later or 'returned'}"
 
 
 def _meaning(workflow):
@@ -189,9 +113,6 @@ def _meaning(workflow):
     # A redrive or a deploy can change the path, so also follow it up to the start of each run.
     versions, reached = {run.worker.version for run in job.runs}, set()
     ends = [run.began for run in job.runs if len(versions) > 1 or job.was_redriven(0, run.began)]
-    # So can an unsaved race, which `_exclusive_paths` checks.
-    races = (name for name in workflow.seen if workflow.node(name).get("style") in UNSAVED_RACES)
-    ends += [seen.at for name in races for seen, _ in workflow.seen[name]]
     for end, version in itertools.product([*ends, math.inf], versions):
         (model := Model(_known(workflow, end), version)).run(workflow.body)
         reached |= model.reached
@@ -233,7 +154,7 @@ def _redrives(workflow):
             or (fork["style"] == "race" and not _is_named(workflow, name, redrive))
             for fork, _, _ in forks_around(workflow.body, name)
         )
-        is_caught |= _went_on(workflow, name, before[-1]) or _has_lost(workflow, name, before[-1])
+        is_caught |= _went_on(workflow, name, before[-1])
         if is_caught or kind not in {"step", "transaction", "children"}:
             continue
         later = [seen for seen, run in pairs if run.began > redrive.began and not run.is_disturbed]
@@ -246,18 +167,6 @@ def _went_on(workflow, name, run):
     failed_at = run.seen[name].at if name in run.seen else math.inf
     later = (other for other, (at, _) in run.entered.items() if at > failed_at)
     return any(not are_concurrent(workflow.body, name, other) for other in later)
-
-
-def _has_lost(workflow, name, run):
-    """Return whether a checkpoint is in a branch that lost an asyncio race before it failed."""
-    # Limitation: such a task runs on if nothing cancels it, and a redrive may skip its failure.
-    known = _known(workflow, run.seen[name].at if name in run.seen else math.inf)
-    return any(
-        (node["do"], node.get("style")) == ("parallel", "race")
-        and outer in known
-        and known[outer].value != index
-        for node, outer, index in ancestors(workflow.body, name)
-    )
 
 
 def _is_named(workflow, name, redrive):
@@ -292,7 +201,6 @@ def _needless_runs(workflow):
         or workflow.history.went_back
         or workflow.history.has_new_code(job)
         or workflow.history.has_switched(job)
-        or workflow.is_opaque
     ):
         return
     for run, later in itertools.pairwise(job.runs):

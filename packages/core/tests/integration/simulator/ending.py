@@ -10,7 +10,7 @@ from .check_finished import check_not_kept_early
 from .check_last_cancels import is_dying, must_be_cancelled
 from .check_logs import is_rejected_check, was_rejected_check
 from .check_reports import check_statistics, check_workers
-from .model import LONG_S, TIMERS, ancestors, enclosing, find, is_opaque, signal_of
+from .model import LONG_S, find, signal_of
 from .probe import LEDGER
 from .strictness import check_never_held
 
@@ -18,7 +18,7 @@ PATIENCE_S = 150
 """How long a job may do nothing. The slowest recovery in the guides takes under two minutes."""
 
 _SCHEDULED = ("tick", "report")
-_OF_WORKERS = ("chore/", "fleet/", "limit/", "options/", "periodic/")
+_OF_WORKERS = ("checkpointing/", "chore/", "fleet/", "limit/", "options/", "periodic/")
 """The prefixes of the records that belong to a task or a worker, and not to a job."""
 
 
@@ -94,9 +94,6 @@ class _Operator:
             len({name for run in job.runs for name in run.seen}),
             min(len(job.calls), 500),
             len(job.redrives),
-            # A job with a busy branch runs again at growing intervals, for up to 30 s each time.
-            is_opaque(self._history.body(job))
-            and min(sum(run.waits == job.runs[-1].waits for run in job.runs), 6),
         )
 
     async def _redrive(self):
@@ -131,7 +128,7 @@ class _Operator:
             for name in () if is_orphan else waits:
                 node = find(body, name)
                 is_removed = node.get("only", world.version) != world.version
-                if is_removed or _is_timed(body, run, name, history.options(job)):
+                if is_removed:
                     # If the deployed code cannot replay the job, it keeps its wait for good.
                     must_wait |= not was_rejected_check(history, run)
                 elif LONG_S in {node.get("seconds"), node.get("timeout")}:
@@ -160,16 +157,6 @@ def _keeps_waiting(history, job, live):
     return any(is_rejected_check(history, job, each) for each in logged) or any(
         _keeps_waiting(history, child, live) for child in children
     )
-
-
-def _is_timed(body, run, name, options):
-    """Return whether an asyncio timer ends a wait, so that any help would hide a hang."""
-    styles = {node.get("style") for node, _, _ in enclosing(body, name, 0)}
-    if "timeout" in options:
-        # Limitation: these start again in every run, which the task's timeout may always end first.
-        styles -= {"poll", "against_io"}
-    is_over = any(outer in run.seen for _, outer, _ in ancestors(body, name) if "wait" not in outer)
-    return not is_over and not styles.isdisjoint({*TIMERS} - {"poll_to_end"})
 
 
 async def _wait_for_cancels(world):

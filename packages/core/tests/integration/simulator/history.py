@@ -2,20 +2,18 @@
 
 import json
 import math
-import re
 from collections import defaultdict
 
 from alkstore_core._job_records import layout
 from alkstore_core.support.stored_names import BEGUN_PREFIX, REF_HEADER
 
 from .facts import Claim, Request, Trouble
-from .model import find, has_unsaved_race, is_opaque, locate, walk
+from .model import find, walk
 
 VISIBILITY_S = 30
 SNAPSHOT_S = 0.25
 BACK_AT_WORK_S = 5
 """How long after the end of an outage a worker may take to resume its work."""
-_ADVICE = re.compile(r"job\.(map|parallel|race|using|wait_for)\b")
 
 
 class History:
@@ -120,9 +118,10 @@ class History:
                 claim.is_saved = answer == len(args[0])
                 if claim.run is None:
                     self.note(f"{worker} has not started {self.jobs.get(claim.ref)}: {each.action}")
-                waits = any(write.key == layout.wait(claim.ref) for write in each.records)
-                if waits and claim.run and self._may_be_busy(claim.run):
-                    claim.run.ending = "suspended"  # A busy function is cancelled to suspend it.
+                elif claim.run.parked and any(
+                    w.key == layout.wait(claim.ref) for w in each.records
+                ):
+                    claim.run.ending = "suspended"  # A task's function is cancelled to suspend it.
 
     def _note_records(self, worker, method, args, answer):
         for write in _written(method, args, answer):
@@ -134,14 +133,6 @@ class History:
         for write in args[0] if method == "put_records" else ():
             if write.key.startswith("options/"):
                 self.published.setdefault(write.key.removeprefix("options/"), self.now())
-
-    def _may_be_busy(self, run):
-        """Return whether a run may be suspended while it awaits something that is no checkpoint."""
-        body, timeout = self.body(run.job), self.options(run.job).get("timeout", math.inf)
-        # The busy branch gets at least a second, unless the timeout is near.
-        waited_from = min((run.entered[name][0] for name in run.waits), default=math.inf)
-        earliest = min(waited_from + 1, run.began + 0.75 * timeout) - self.margin
-        return has_unsaved_race(body) or (is_opaque(body) and run.waits and run.ended > earliest)
 
     def settling_failed(self, worker, settlement, error):
         """Record that a worker could not save a job's outcome."""
@@ -186,41 +177,10 @@ class History:
         own = find(self.body(job), step).get("using", {}) if step else {}
         return self.task_options(job.task) | job.options | own
 
-    def may_reject(self, job, error):
-        """Return whether an error says what to change, in a workflow that the guide warns of."""
-        if self.follows_rules(job):
-            return False
-        if "has already lost its race" in (error or "") or _is_false_return(self.body(job), error):
-            return self.has_new_code(job)
-        # Limitation: `App.task` finds a branch's last checkpoint by its time. If a deploy removes
-        # one that was saved while the clock ran ahead, a failure that the branch raises again
-        # later looks like an error of the replay.
-        inner = [
-            node for node, path in walk(self.body(job)) if any(n["do"] == "fork" for n, _ in path)
-        ]
-        is_misdated = self.went_back and any(node.get("only") == 1 for node in inner)
-        if (
-            is_misdated
-            and any(node.get("reraise") for node in inner)
-            and "TaskFailed" in (error or "")
-        ):
-            return self.has_new_code(job)
-        if not _ADVICE.search(error or ""):
-            return False
-        nodes = [node for node, _ in walk(self.body(job))]
-        if is_opaque(self.body(job)) or {"fork", "parallel"} <= {node["do"] for node in nodes}:
-            return True
-        is_changed = "arguments differ" in error or _is_false_move(self.body(job), error)
-        return is_changed and self.has_new_code(job)
-
     def is_workflow(self, job):
         """Return whether a job's task has anything but plain work and `once`."""
         kinds = {node["do"] for node in self.body(job)}
-        return self.follows_rules(job) or not kinds <= {"work", "once"}
-
-    def follows_rules(self, job):
-        """Return whether a job's code follows the rules of `App.workflow`, under any decorator."""
-        return "strict" in self.scenario["tasks"][job.task]
+        return "strict" in self.scenario["tasks"][job.task] or not kinds <= {"work", "once"}
 
     def has_switched(self, job):
         """Return whether a deploy has changed the decorator of a job's function."""
@@ -341,9 +301,6 @@ class History:
                 is_overdue = run.ended - run.began >= options.get("timeout", math.inf) - self.margin
                 if run.ending == "suspended" and run.claim.action == "retry" and is_overdue:
                     run.ending = "interrupted"
-                error = run.claim.action == "dead" and run.claim.settlement.error
-                if self.may_reject(job, error) or _is_repeated_with_pacing(run):
-                    run.ending = "rejected"
 
     def may_lose(self, worker, began, ended, seconds):
         """Return whether faults may have ended a claim or lease of `seconds` between two times."""
@@ -382,31 +339,6 @@ class History:
         )
 
 
-def _is_false_return(body, error):
-    """Return whether a deploy has removed the last checkpoint of a branch that awaits a nap."""
-    if not (found := re.search(r"returned before '[^']*/([^/']+)'", error or "")):
-        return False
-    node, path = locate(body, found[1])
-    fork = [each for each, _ in path if each["do"] == "fork"][-1]
-    return "only" in node and is_opaque([fork])
-
-
-def _is_false_move(body, error):
-    """Return whether a deploy has made a step of a `map` look like that of another item.
-
-    Limitation: an item whose last saved step was removed cannot be told from one that has taken
-    over a sibling's work, while a new wait keeps that sibling from replaying it.
-    """
-    if not (found := re.search(r"in another branch, as '.*/([^/]+)';", error)):
-        return False
-    fork = [node for node, _ in locate(body, found[1])[1] if node["do"] == "fork"][-1]
-    return (
-        fork["style"] == "map"
-        and any(node.get("only") == 1 and node["do"] == "step" for node, _ in walk(fork["body"]))
-        and any(node.get("only") == 2 and node["do"] in {"wait", "sleep"} for node, _ in walk(body))
-    )
-
-
 def _written(method, args, answer):
     """Return the records that a conditional write has certainly stored."""
     if method == "swap_records":
@@ -414,12 +346,3 @@ def _written(method, args, answer):
     if method == "add_records" and answer == len(args[0]):
         return args[0]
     return args[:1] if method == "swap_record" and answer else ()
-
-
-def _is_repeated_with_pacing(run):
-    """Return whether the worker has dropped a run, because a race had another winner in it."""
-    return any(
-        each.event == "branch.paced" and each.job_id == run.claim.row.id
-        for each in run.worker.records
-        if run.began < each.at < run.claim.settled
-    )

@@ -62,12 +62,11 @@ def _stored(logs):
 def _new_lines(history, job):
     """Yield the lines of steps, and those from places that no earlier run has passed."""
     passed = set()
-    # Limitation: code that a deploy inserts before a saved checkpoint counts as replayed. So does
-    # the wrong path of a replay in which an unsaved race has another winner.
+    # Limitation: code that a deploy inserts before a saved checkpoint counts as replayed.
     has_new_code = history.has_new_code(job)
     for line in job.lines:
         is_deployed = has_new_code and line.run is not job.runs[0]
-        if line.step or not (line.place in passed or is_deployed or line.run.ending == "rejected"):
+        if line.step or not (line.place in passed or is_deployed):
             yield line
         passed.add(line.place)
 

@@ -12,14 +12,6 @@ LONG_S = 30_000
 """A sleep or delay that only a jump of the clock ends."""
 
 RATES = {"1/s": (1, 1), "2/3s": (2, 3), "12/3s": (12, 3), "1000/s": (1000, 1)}
-TIMEOUTS = ("wait_timeout", "timeout")
-UNSAVED_RACES = ("poll", "poll_to_end", "against_io", "against_sleep")
-"""The timers that nothing saves. The path is `then` if the branch wins, or else `otherwise`."""
-TIMERS = TIMEOUTS + UNSAVED_RACES
-"""The styles of `parallel` nodes that run one branch against an asyncio timer."""
-TIMED_OUT = -1
-COORDINATED = ("semaphore", "queue", "pipeline", "as_completed")
-"""The styles of `parallel` nodes that mean the same as `gather`."""
 BLOCKS = ("body", "handler", "then", "otherwise")
 
 
@@ -112,18 +104,6 @@ def stored_name(nodes, name):
     return prefix + (name if in_loop or node["do"] == "wait" else node["name"])
 
 
-def is_opaque(nodes):
-    """Return whether a body awaits things that are not checkpoints, other than its branches."""
-    return any(
-        node["do"] == "nap" or node.get("style") in TIMERS + COORDINATED for node, _ in walk(nodes)
-    )
-
-
-def has_unsaved_race(nodes):
-    """Return whether a body races a branch against a polling loop, I/O or `asyncio.sleep`."""
-    return any(node.get("style") in UNSAVED_RACES for node, _ in walk(nodes))
-
-
 def signal_of(node, name):
     """Return the name of the signal that a wait takes."""
     return node.get("signal", name)
@@ -165,15 +145,10 @@ class Model:
         self.reached.add(node["name"] + at)
         return Verdict("returned")
 
-    _once = _nap = _work
+    _once = _work
 
     def _skip(self, node, _at):
         return Verdict("raised" if node.get("raises") else "returned")
-
-    def _bare(self, node, at):
-        # The function sees the outcome of a branch without checkpoints only if its fork returns.
-        verdict = self._checkpoint(node, at)
-        return Verdict("returned") if verdict.ending == "waiting" else verdict
 
     def _checkpoint(self, node, at):
         self.reached.add(name := node["name"] + at)
@@ -198,15 +173,6 @@ class Model:
 
     def _parallel(self, node, at):
         verdicts = [self.run(branch, at) for branch in node.get("branches", [])]
-        if node.get("style") in {"race", *TIMERS} and verdicts:
-            winner = self._outcomes.get(node["name"] + at)
-            if winner is not None and winner.value == TIMED_OUT:
-                return self.run(node.get("otherwise", []), at)
-            first = Verdict("waiting") if winner is None else verdicts[winner.value]
-            if first.ending != "returned":
-                return first
-            rest = self.run(node.get("then", []), at)
-            return rest._replace(values=first.values + rest.values)
         for ending in ("raised", "waiting"):
             if any(verdict.ending == ending for verdict in verdicts):
                 return Verdict(ending)

@@ -14,7 +14,7 @@ from alkstore_core.worker import Fail, Retry, Snooze, current_job
 
 from .facts import Branch, Call, Job, Line, Run, Seen
 from .loop import PROCESS
-from .model import LONG_S, RETRY_DELAY_S, branches_of, find, forks_around, is_opaque
+from .model import LONG_S, RETRY_DELAY_S, branches_of, find, forks_around
 
 LEDGER = "ledger"
 LOGGER = logging.getLogger("shop")
@@ -94,7 +94,6 @@ class Probe:
         self._world, self.app = worker.world, worker.app
         self._history = history = worker.world.history
         self._body = history.scenario["tasks"][task].get("body", [])
-        self._follows_rules = "strict" in history.scenario["tasks"][task]
         self._logs = history.scenario["tasks"][task].get("logs")
         self.finished = []
         """A list that all branches share. Each step that succeeds adds its name."""
@@ -197,10 +196,8 @@ class Probe:
         return self._run.arguments.setdefault(name, list(self.finished))
 
     def items(self, name):
-        """Return the items of a `map`. For `App.task`, leave out those that have been begun."""
-        runs = () if self._follows_rules else self._runs
-        begun = {index for run in runs for index in run.branches.get(name, ())}
-        return [n for n in range(find(self._body, name).get("times", 1)) if n not in begun]
+        """Return the items of a `map`."""
+        return list(range(find(self._body, name).get("times", 1)))
 
     def skip(self, name):
         """Do what a branch may do without a checkpoint."""
@@ -210,19 +207,9 @@ class Probe:
         self._current.skip()
 
     async def branch(self, fork, part, index):
-        """Run a branch that has checkpoints."""
+        """Run a branch."""
         with self._branch(fork, index) as (_, at):
             return await part(self._current, self, at)
-
-    async def bare(self, fork, index):
-        """Run a branch that has none."""
-        with self._branch(fork, index) as ((node,), at):
-            return await self.function(node["name"] + at, plain=False)()
-
-    def bare_sync(self, fork, index):
-        """Do the same as `bare`, in a plain function."""
-        with self._branch(fork, index) as ((node,), at):
-            return self.function(node["name"] + at, plain=True)()
 
     @contextlib.contextmanager
     def _branch(self, fork, index):
@@ -240,14 +227,12 @@ class Probe:
         """Record a fork's winner or the error of each branch, and return the branches' values."""
         node, out = find(self._body, name), []
         if node["style"] == "race":
-            results = {(outcome := int(result[0][1:])): result[1]}
+            outcome, results = int(result[0][1:]), [result[1]]
         else:
-            results = dict(enumerate(result))
+            results = result
             outcome = [each if isinstance(each, Exception) else None for each in result]
-        for index, value in results.items():
-            (first, *_), at = branches_of(node, name)[index]
-            values = [self.got(first["name"] + at, value)] if first["do"] == "bare" else value
-            out += ["failed"] if isinstance(value, Exception) else values
+        for value in results:
+            out += ["failed"] if isinstance(value, Exception) else value
         self.got(name, outcome)
         return out
 
@@ -255,15 +240,6 @@ class Probe:
         """Record which failure an `except` clause has caught."""
         self.got(name, error)
         return f"caught {name}"
-
-    def won(self, name, index, task):
-        """Record which branch won a race, unless the run is ending."""
-        if not task.cancelled() and isinstance(task.exception(), Exception | None):
-            self.got(name, index)
-
-    def latency(self, name, first):
-        """Return the seconds that I/O outside a step takes, which can change after a run."""
-        return first if self._run is self._runs[0] else find(self._body, name).get("later", first)
 
     def children(self, name):
         """Return the calls of a `gather`."""
@@ -294,8 +270,7 @@ class Probe:
                 return self._made(call, make(call.value) if make else await follow_up.enqueue())
 
         function = step_sync if plain else step
-        if self._follows_rules:
-            function.__name__ = name  # Or an inserted step would look like a renamed one.
+        function.__name__ = name  # Or an inserted step would look like a renamed one.
         if kind is not None and not node.get("untyped"):
             function.__annotations__["return"] = kind
         return function
@@ -349,7 +324,7 @@ class Probe:
         if not job.runs or job.signals or job.hurried or job.redrives or history.troubles:
             return False
         last = job.runs[-1]
-        is_new = last.worker.version < self._worker.version and not is_opaque(self._body)
+        is_new = last.worker.version < self._worker.version
         nodes = [find(self._body, name) for name in last.parked]
         return (
             is_new

@@ -1,15 +1,14 @@
-"""Generate the options and bodies of tasks. `model` says what a body means."""
+"""Generate the options and bodies of tasks. `strictness` finishes the bodies for `model`."""
 
 import itertools
 
-from .model import COORDINATED, LONG_S, TIMEOUTS, UNSAVED_RACES, is_opaque
+from .model import LONG_S
 
 _NODES = {
     "transaction": "transactions",
     "sleep": "sleeps",
     "wait": "waits",
     "children": "children",
-    "nap": "asyncio",
 }
 _NESTING_NODES = {"parallel": "parallel", "fork": "forks", "try": "catching", "loop": "loops"}
 
@@ -61,9 +60,8 @@ class Programs:
         if has_branches or (is_workflow and self.has("workflows", 0.8)):
             self._excluded = set() if self.tasks else {"children"}
             if self._is_plain:
-                self._excluded |= {"parallel", "fork", "nap"}
+                self._excluded |= {"parallel", "fork"}
             elif self.features >= {"parallel", "forks"} and rng.random() < 0.85:
-                # A workflow that overlaps the two is rejected, which tests little else.
                 self._excluded.add(rng.choice(["parallel", "fork"]))
             body = self._workflow()
         else:
@@ -145,9 +143,6 @@ class Programs:
         using = dict(self.rng.sample(options, self.rng.randint(1, 2)))
         return self.maybe("using", 0.5, using=using)
 
-    def _nap_fields(self, _block, _risk):
-        return {"takes": self.rng.choice([0, 0.05, 0.3, 1.7])}
-
     def _sleep_fields(self, _block, _risk):
         return {"seconds": self.rng.choice([1, 1, 3, LONG_S])}
 
@@ -176,31 +171,9 @@ class Programs:
     def _loop_fields(self, block, _risk):
         return {"times": 2, "body": block()}
 
-    def _unsaved_race_fields(self, block):
-        rng = self.rng
-        style, limits = rng.choice(UNSAVED_RACES), [0.05, 0.35, 1.2, 6]
-        fields = {"style": style, "branches": [block()]}
-        fields["limit"] = rng.choice(limits + [40, 40] * (style == "against_sleep"))
-        if style == "against_io" and self.coin():
-            later = rng.choice(limits)
-            # Nothing can repeat a race in which neither side is at a checkpoint.
-            fields |= {} if is_opaque(fields["branches"][0]) else {"later": later}
-        # Limitation: another winner is noticed only if it leads to other checkpoints.
-        for path in rng.choice([["then"], ["otherwise"], *[["then", "otherwise"]] * 3]):
-            fields[path] = [self._any(3, 0.25, "step"), *block(0)]
-            rng.shuffle(fields[path])
-        return fields
-
     def _parallel_fields(self, block, risk):
-        if self.has("unsaved_races", 0.7):
-            return self._unsaved_race_fields(block)
         branches = [block(risk=max(risk, 0.4)) for _ in range(self.rng.choice([2, 2, 3]))]
         style = "race" if self.has("races", 0.5) else self.rng.choice(["gather", "group"])
-        if self.has("asyncio", 0.8):
-            style = self.rng.choice(TIMEOUTS + COORDINATED)
-        if style in TIMEOUTS:
-            timer = {"limit": self.rng.choice([0.35, 1.2, 6]), "otherwise": block(0)}
-            return {"style": style, "branches": branches[:1], **timer}
         return {"style": style, "branches": branches}
 
     def _fork_fields(self, block, risk):
@@ -210,10 +183,7 @@ class Programs:
 
         def branch():
             if not self.has("bare", 0.3):
-                nodes = block(risk=max(risk, 0.3))
-                # A branch that has ended without a checkpoint ignores those that a deploy adds.
-                kept = [node for node in nodes if "only" not in node]
-                return kept if all(node["do"] == "nap" for node in kept) else nodes
+                return block(risk=max(risk, 0.3))
             fields = self._service(0.4) | {"error": "error"} | self.maybe("plain", 0.5, plain=True)
             # Its exception would be an ordinary failure of the job's attempt.
             return [self._node("bare", **fields | ({} if collects else {"fails": None}))]

@@ -58,8 +58,9 @@ def generate(seed, without=(), always=()):
     focus = {*rng.sample(list(FEATURES), 2), *always}
     focus = focus.union(*(_NEEDS.get(name, ()) for name in focus)) - set(without)
     generator = Generator(rng, (features | focus) - set(without), focus)
+    wanted = {*always, *generator.features & {"asyncio"}}
     settings = {"seed": seed, "keeps": seed % 2 == 1, "compacts": seed % 3 == 0}
-    return with_serverless(with_strict(settings | generator.scenario(), without, always))
+    return with_serverless(with_strict(settings | generator.scenario(), without, wanted))
 
 
 def generate_burst(seed, without=(), always=()):

@@ -58,14 +58,10 @@ def _blocks(node):
 
 
 def _is_whole(node, path):
-    """Return whether a fork has something in each branch, and a `bare` node is such a branch."""
+    """Return whether a fork has something in each branch, and a `skip` node is in one."""
     if node["do"] == "skip":
         fork = path[-1][0] if path else {}
         return fork.get("do") == "fork" and (fork.get("collects") or not node.get("raises"))
-    if node["do"] == "bare":
-        fork = path[-1][0] if path else {}
-        is_branch = fork.get("do") == "fork" and [node] in fork.get("branches", [fork.get("body")])
-        return is_branch and (fork.get("collects") or not node.get("fails"))
     return node["do"] != "fork" or all(node.get("branches") or [node.get("body")])
 
 

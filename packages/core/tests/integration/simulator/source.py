@@ -7,13 +7,12 @@ import hashlib
 import importlib.util
 import sys
 
-from .model import COORDINATED, TIMED_OUT, TIMERS, in_version, walk
+from .model import in_version, walk
 
 _HEAD = """\
 import asyncio
 from functools import partial
 from alkstore_core.worker import TaskCancelled, TaskFailed, current_job
-from simulator import patterns
 from simulator.probe import Probe
 """
 _CAUGHT = "(TaskFailed, TaskCancelled, TimeoutError)"
@@ -58,7 +57,7 @@ def _declaration(task):
     """Return the line that declares a deploy's changes. Old workers need it too while it rolls."""
     names = [node["name"] for node, _ in walk(task.get("body", [])) if "only" in node]
     patterns = [f"{path}{name}{at}" for name in names for path in ("", "*/") for at in ("", "-*")]
-    return f"        job.changed(*{patterns})\n" if patterns and "strict" in task else ""
+    return f"        job.changed(*{patterns})\n" if patterns else ""
 
 
 def _own(node):
@@ -106,9 +105,6 @@ class _Writer:
         job = f"job.using(**{node['using']})" if node.get("using") else "job"
         call, own = f"{self.wait}{job}.{method}{self._suffix}({name}, {arguments})", _own(node)
         return [f"with probe.checkpoint({own}):", f"    out.append(probe.got({own}, {call}))"]
-
-    def _nap(self, node, _name, _in_loop):
-        return [f"await asyncio.sleep({node.get('takes', 0)})"]
 
     def _skip(self, node, _name, _in_loop):
         return [f"probe.skip({_own(node)})"]
@@ -177,8 +173,6 @@ class _Writer:
         return [f"with probe.checkpoint({own}):", f"    out += probe.joined({own}, {call})"]
 
     def _branch(self, fork, nodes, index):
-        if nodes[0]["do"] == "bare":
-            return f"partial(probe.bare{'_sync' * nodes[0].get('plain', False)}, {fork}{index})"
         part = self.block(nodes, in_loop=False).partition("(")[0]
         return f"partial(probe.branch, {fork}, {part}{index})"
 
@@ -186,28 +180,6 @@ class _Writer:
         calls = [self.block(branch, in_loop=in_loop) for branch in node.get("branches", [])]
         if self._is_plain:
             return [f"out += {call}" for call in calls]
-        parts = ", ".join(f"lambda: {call}" for call in calls)
-        if (style := node.get("style")) in COORDINATED:
-            return [f"out += await patterns.{style}(probe, [{parts}])"]
-        if style in TIMERS and calls:
-            arguments = f"probe, {_own(node)}, {parts}, {node.get('limit', 1)}"
-            return [
-                f"out += (values := await patterns.{style}({arguments})) or []",
-                "if values is None:",
-                f"    probe.got({_own(node)}, {TIMED_OUT})",
-                f"    {self._run(node.get('otherwise', []), in_loop)}",
-                *(["else:", f"    {self._run(node['then'], in_loop)}"] if "then" in node else []),
-            ]
-        if style == "race" and calls:
-            return [
-                f"tasks = [asyncio.create_task(each) for each in [{', '.join(calls)}]]",
-                "done, rest = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)",
-                "for task in rest:",
-                "    task.cancel()",
-                "first = next(task for task in tasks if task in done)",
-                f"probe.won({_own(node)}, tasks.index(first), first)",
-                "out += first.result()",
-            ]
         if node.get("style") != "group":
             return [f"out += sum(await asyncio.gather({', '.join(calls)}), [])"]
         tasks = ", ".join(f"group.create_task({call})" for call in calls)

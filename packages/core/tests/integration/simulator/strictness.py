@@ -1,41 +1,61 @@
-"""Rewrite a scenario's workflows so that they follow the rules of `App.workflow`.
+"""Rewrite a scenario's workflows so that they follow the rules, and choose their decorator.
 
-Such a task has the key `strict`, which lists the versions of the code that use that decorator. Its
-jobs get all other checks, and are never held. The choices come from a random stream of their own,
-so the rest of a seed's scenario is the same with and without them.
+Such a task has the key `strict`, which lists the versions of the code that use `App.workflow`. The
+others use `App.task`. No job of either kind may be held. The choices come from a random stream of
+their own, so the rest of a seed's scenario is the same with and without them.
 """
 
 import itertools
-import math
 import random
 
-from .model import BLOCKS, TIMERS, walk
+from .model import BLOCKS, walk
 
-SHARE = 0.4
-"""The share of the seeds whose workflows are rewritten."""
+SHARE = 0.6
+"""The share of the seeds that use `App.workflow`."""
 
 
 def with_strict(scenario, without=(), always=()):
-    """Rewrite the workflows in a share of the scenarios, and let some change their decorator."""
+    """Rewrite the workflows. With `asyncio` in `always`, they are tasks that never wait."""
     rng = random.Random(f"strict {scenario['seed']}")
     is_forced = not {"strict", "switch"}.isdisjoint(always)
-    is_drawn = rng.random() < SHARE and {"asyncio", "parallel", "unsaved_races"}.isdisjoint(always)
-    if "strict" in without or not (is_forced or is_drawn):
-        return scenario
-    may_switch = {"switch", "deploy"}.isdisjoint(without)
+    is_drawn = rng.random() < SHARE and "asyncio" not in always
+    is_strict = "strict" not in without and (is_forced or is_drawn)
+    may_switch = is_strict and {"switch", "deploy"}.isdisjoint(without)
     switches = (rng.random() < 0.2 or "switch" in always) and may_switch
     for task in scenario["tasks"].values():
         nodes = [node for node, _ in walk(task["body"])]
-        if not any(node["do"] in {"work", "once"} for node in nodes):
-            task["strict"] = rng.choice([[1], [2]]) if switches else [1, 2]
-            # A deploy that inserts a step would change the shared list, and so other steps' work.
-            drops = "only" if switches else "shares" * any("only" in node for node in nodes)
-            task["body"] = _Rewriter(rng, drops, switches).block(task["body"])
+        if any(node["do"] in {"work", "once"} for node in nodes):
+            continue
+        task["strict"] = rng.choice([[1], [2]]) if switches else [1, 2] * is_strict
+        if "asyncio" in always and not (is_strict or task["plain"]):
+            task["body"] = _as_agent(task["body"])
+            continue
+        # A deploy that inserts a step would change the shared list, and so other steps' work.
+        drops = "only" if switches else "shares" * any("only" in node for node in nodes)
+        task["body"] = _Rewriter(rng, drops).block(task["body"])
     events = scenario["events"]
     if switches and all(event["do"] != "deploy" for event in events):
         deploy = {"do": "deploy", "after": rng.choice([0.3, 1, 3]), "overlap": rng.choice([0, 3])}
         events.insert(rng.randint(1, len(events)), deploy)
     return scenario
+
+
+def _as_agent(nodes):
+    """Return code like an agent's: chains of steps in asyncio tasks, in any order."""
+    rewritten = []
+    for node in (each for each in nodes if "only" not in each):
+        number, blocks = node["name"].removeprefix(node["do"]), node.get("branches")
+        if node["do"] in {"step", "transaction"}:
+            rewritten.append({key: value for key, value in node.items() if key != "shares"})
+        elif blocks is not None:
+            style = "group" if node["style"] == "group" else "gather"
+            fields = {"style": style, "branches": [_as_agent(each) for each in blocks]}
+            rewritten.append({"do": "parallel", "name": f"parallel{number}", **fields})
+        elif "body" in node:
+            rewritten += _as_agent(node["body"])
+        else:
+            rewritten.append({"do": "step", "name": f"step{number}"})
+    return rewritten
 
 
 def check_never_held(history):
@@ -46,11 +66,10 @@ def check_never_held(history):
 
 
 class _Rewriter:
-    """Replaces asyncio with forks, and gives each branch a checkpoint or a `skip` node."""
+    """Replaces asyncio with forks, and each `bare` branch with a step or a `skip` node."""
 
-    def __init__(self, rng, dropped_key, switches):
+    def __init__(self, rng, dropped_key):
         self._rng = rng
-        self._switches = switches
         self._dropped_key = dropped_key
         self._numbers = itertools.count(1000)
         self._is_in_race = False
@@ -65,12 +84,9 @@ class _Rewriter:
         node.pop(self._dropped_key, None)
         if node["do"] == "parallel":
             return self.block(self._without_asyncio(node))
-        # Limitation: `App.task` does not replay a loser's branch that only calls `job.skip`, so the
-        # loser stops at the fork around that branch.
-        may_skip = not (self._switches and self._is_in_race)
-        if node["do"] == "bare" and self._rng.random() < 0.6 and may_skip:
+        if node["do"] == "bare" and self._rng.random() < 0.6:
             return [self._node("skip", raises=bool(node.get("fails")))]
-        if node["do"] in {"bare", "nap"}:
+        if node["do"] == "bare":
             return [node | self._node("step")]
         if self._is_in_race:
             node.pop("only", None)
@@ -95,9 +111,5 @@ class _Rewriter:
         return kept + self.block(changed)
 
     def _without_asyncio(self, node):
-        branches, style = node["branches"], node["style"]
-        if style in TIMERS:
-            branches = [*branches, [self._node("sleep", seconds=math.ceil(node["limit"]))]]
-        style = "race" if style in {"race", *TIMERS} else "parallel"
-        fork = self._node("fork", style=style, collects=False, branches=branches)
-        return [fork, *node.get("then", []), *node.get("otherwise", [])]
+        style = "race" if node["style"] == "race" else "parallel"
+        return [self._node("fork", style=style, collects=False, branches=node["branches"])]

@@ -3,7 +3,7 @@
 import math
 from collections import defaultdict
 
-from .model import ancestors, are_concurrent, enclosing, find, forks_around, is_opaque
+from .model import are_concurrent, enclosing, find, forks_around
 
 
 def has_failure(seen):
@@ -18,7 +18,6 @@ class Workflow:
         self.history = history
         self.job = job
         self.body = history.body(job)
-        self.is_opaque = is_opaque(self.body)
         self.options = history.options(job)
         self.calls = sorted(job.calls, key=lambda call: call.began)
         pairs = defaultdict(list)
@@ -32,11 +31,6 @@ class Workflow:
     def node(self, name):
         """Return the node of a checkpoint."""
         return find(self.body, name)
-
-    def is_beside(self, race, name):
-        """Return whether a checkpoint is in the branch of an unsaved race, or in a sibling."""
-        is_raced = (self.node(race), race, 0) in ancestors(self.body, name)
-        return is_raced or are_concurrent(self.body, race, name)
 
     def children(self, name, index=""):
         """Return the jobs that a `gather` has started, or those for one of its calls."""

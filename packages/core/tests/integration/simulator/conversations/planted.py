@@ -10,7 +10,7 @@ import textwrap
 from alkstore_core._job_records.conversations import end_conversations
 from alkstore_core._job_records.watches import unstopped_child_records
 from alkstore_core._state.flows.cancelling import request_stop
-from alkstore_core._state.flows.inboxes import add_message
+from alkstore_core._state.flows.inboxes import add_messages
 from alkstore_core._state.flows.lookahead import Lookahead
 from alkstore_core._state.flows.unread import report_signals
 from alkstore_core._state.unique import find_holder
@@ -36,9 +36,9 @@ _REPLACE_DEAD_JOB = """is None or (
 ):"""
 BUGS = [
     # A message overwrites the one before it.
-    ("lost message", 16, add_message, "{position.number:019d}-{position.offset}", "0-0"),
+    ("lost message", 16, add_messages, "{position.number:019d}-{position.offset}", "0-0"),
     ("repeated message", 58, _take, "if await session.delete", "if True or await session.delete"),
-    ("reordered message", 58, add_message, "{position.number:", "{999 - position.number:"),
+    ("reordered message", 58, add_messages, "{position.number:", "{999 - position.number:"),
     # A wait stores the value of a `finally` block.
     ("older value", 86, Conversation._is_going_on, "workflow.ending is None", "True"),
     ("find", 16, find_holder, "while (stored", "if (stored"),

@@ -30,7 +30,7 @@ def source_of(release, *, is_plain):
         f"        current_job().changed(*{release.get('declared', [])})\n"
         f"        return tracer.returned('', {writer.wait}{part}(current_job(), tracer, ''))\n"
     )
-    if not release.get("lenient"):
+    if not release.get("is_task"):
         options = {"check_arguments": release.get("check_arguments", False)}
         main += f"flow.is_strict, flow.options = True, {options}\n"
     return "\n".join([_HEAD, *writer.definitions, main])

@@ -1,10 +1,10 @@
 """Generate the versions of a workflow, and the events that deploy them, for `--holds`.
 
 A release has a `body` of nodes, and the names that it passes to `job.changed` in `declared`. It
-uses `App.task` if it is `lenient`. With a `typo`, the branches of the fork of that name raise in
-code that they have passed before; the name "" stands for the function itself. Each letter of
-`fields` is an optional field of the calls' argument. The `imported` releases have their code in
-another package, so they share one version. A wait that `breaks` has a type that no signal fits.
+uses `App.task` if it `is_task`. With a `typo`, the branches of the fork of that name raise in code
+that they have passed before; the name "" stands for the function itself. Each letter of `fields` is
+an optional field of the calls' argument. The `imported` releases have their code in another
+package, so they share one version. A wait that `breaks` has a type that no signal fits.
 """
 
 import copy
@@ -76,7 +76,7 @@ class _Generator:
         self._has_edits = rng.random() < 0.7
         self._edits = [*_EDITS, *rng.sample(_EDITS, 2) * 10]
         self._mistypes = rng.random() < 0.35
-        """Whether signals can have the wrong type. `App.task` would die of that."""
+        """Whether signals can have the wrong type."""
         self._undeclared = []
         self._early_signals = []
         self._jobs = 0
@@ -85,7 +85,7 @@ class _Generator:
         rng = self._rng
         body = self._block(0, rng.randint(2, 4))
         body.insert(rng.choice([1, *[len(body)] * 3]), self._node("wait"))
-        releases = [{"body": body, "lenient": rng.random() < 0.2 and not self._mistypes}]
+        releases = [{"body": body, "is_task": rng.random() < 0.2}]
         events = self._events(rng.randint(2, 4))
         if rng.random() < 0.6:  # Let the jobs pass most of the code that is going to change.
             early = [node["name"] for node, _ in walk(body[:-1]) if node["do"] == "wait"]
@@ -95,17 +95,14 @@ class _Generator:
             ]
         current = previous = 0
         for _ in range(rng.randint(1, 4)):
-            # `App.task` kills a job whose past other code has changed, so it must not meet one.
-            overlap = 0 if releases[current].get("lenient") and self._has_edits else None
-            may_return = not (self._has_edits and releases[previous].get("lenient"))
-            if previous != current and may_return and rng.random() < 0.4:
+            if previous != current and rng.random() < 0.4:
                 current, previous = previous, current
             else:
                 releases.append(self._release(releases[current]))
                 current, previous = len(releases) - 1, current
             if self._early_signals:
                 events.append({"do": "signal_all", "signals": [self._early_signals.pop()]})
-            events += [self._deploy(current + 1, overlap), *self._events(rng.randint(0, 3))]
+            events += [self._deploy(current + 1), *self._events(rng.randint(0, 3))]
             events += [{"do": "await_retries", "after": 7}] * (rng.random() < 0.7)
             for _ in range(rng.choice([*[0] * 8, 1, 2])):  # Restart with the same code.
                 retries = {"do": "await_retries", "after": 7, "pause": rng.choice([0, 0, 120])}
@@ -113,7 +110,7 @@ class _Generator:
         is_imported, fields = rng.random() < 0.25, rng.choice([[""], ["", "a", "b", "ab"]])
         for release in releases:
             release |= {"imported": is_imported, "fields": rng.choice(fields)}
-            release["check_arguments"] = rng.random() < 0.3
+            release["check_arguments"] = rng.random() < 0.6 or release.get("is_task", False)
         options = {"max_attempts": rng.choice([1, 3, 4, 4]), "backoff": 1, "visibility_timeout": 6}
         sturdy = {"options": options | {"max_attempts": 50}}
         return {
@@ -177,7 +174,7 @@ class _Generator:
             for _ in range(rng.choice([1, 1, 2])):
                 self._violate(body)
         else:
-            release["lenient"] = rng.random() < 0.5 and not self._mistypes
+            release["is_task"] = rng.random() < 0.5
         return release
 
     def _violate(self, body):
@@ -260,7 +257,7 @@ class _Generator:
         task = self._rng.choice(["flow", "flow", "parent"])
         return {"do": "enqueue", "job": f"j{self._jobs}", "task": task}
 
-    def _deploy(self, version, overlap):
+    def _deploy(self, version, overlap=None):
         rng = self._rng
         return {
             "do": "deploy",

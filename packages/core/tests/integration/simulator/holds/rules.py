@@ -11,8 +11,6 @@ from typing import NamedTuple
 from .tracer import ERRORS, FORKS, Mark
 
 _CALLS = ("step", "transaction")
-_UNKNOWN = object()
-"""The arguments that `App.task` has saved, which `App.workflow` cannot compare."""
 
 
 class Breach(NamedTuple):
@@ -42,7 +40,7 @@ def breaches_of(job):
     records, found = [], {}
     for run in job.runs:
         past = _Past(run, records)
-        found[run] = [] if run.release.get("lenient") else list(past.breaches())
+        found[run] = list(past.breaches())
         refused = {breach.mark for breach in found[run] if breach.is_certain}
         records += [past.record(mark) for mark in run.marks if _may_save(run, mark, refused)]
     return found
@@ -86,8 +84,7 @@ class _Past:
         else:
             certain_at = settled if mark.kind == "wait" else min(mark.got_at, settled)
         is_replayed = mark.began_at == math.inf if mark.kind in _CALLS else self._is_saved(mark)
-        work = _UNKNOWN if run.release.get("lenient") and mark.kind not in FORKS else mark.work
-        return _Record(mark, None if is_replayed else work, mark.at, certain_at)
+        return _Record(mark, None if is_replayed else mark.work, mark.at, certain_at)
 
     def breaches(self):
         """Yield the run's breaches."""
@@ -156,8 +153,8 @@ class _Past:
             each for each in self._possible.get(mark.path, ()) if each.mark.kind == mark.kind
         ]
         works = {each.work for each in records} - {None}
-        is_sure = mark.work not in works and _UNKNOWN not in works
-        others = works - {mark.work, _UNKNOWN}
+        is_sure = mark.work not in works
+        others = works - {mark.work}
         is_same = works == {mark.work} and self._is_saved(mark)
         if mark.work in self._replaced and not is_same:
             text = f"{mark.path!r} has the arguments of another checkpoint"

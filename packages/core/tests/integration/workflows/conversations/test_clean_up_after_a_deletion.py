@@ -30,6 +30,7 @@ def trip_of(store, body, **options):
 
 
 async def busy(store):
+    """Return the keys of the leases."""
     return [each.key async for each in Records(store).scan("busy/")]
 
 

@@ -29,10 +29,12 @@ def checkout(store, effects, ending):
 
 
 async def waits(job):
+    """Suspend the job."""
     await job.wait_for("packed")
 
 
 async def fails(_job):
+    """Make the job dead."""
     raise Fail("no courier")
 
 
@@ -45,6 +47,8 @@ async def go_on(store, ref, ending):
 
 
 async def becomes_held(ref):
+    """Wait until the job is held for the step that it has not reached."""
+
     async def error():
         return ((await ref.status()).last_error or "").startswith("held: ")
 
