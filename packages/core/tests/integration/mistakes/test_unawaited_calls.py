@@ -92,12 +92,13 @@ class TestUnawaited(OnMemory):
         gc.collect()
         assert not logged("call.unawaited")
 
-    async def test_a_dropped_checkpoint_of_a_task_is_logged(self, app, logged):
-        """Unlike a workflow, a task is not held for it."""
+    async def test_a_checkpoint_that_is_cancelled_before_it_starts_is_logged(self, app, logged):
+        """A task may do that on purpose, so it is not held for it."""
 
         async def flow(job):
-            await job.step("first", int)
-            job.step("second", int)
+            (task := asyncio.create_task(job.step("first", int))).cancel()
+            await asyncio.wait([task])
+            del task
 
         await (await start(app, flow)).result()
         assert [each.method for each in logged("call.unawaited")] == ["step"]

@@ -6,7 +6,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from alkstore_core.support.coroutines import run_blocking
-from alkstore_core.tasks._running.checkpoints import Checkpoints, checkpoint
+from alkstore_core.support.unawaited import must_be_awaited
+from alkstore_core.tasks._running.checkpoints import Checkpoints
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -30,7 +31,7 @@ class Conversing(Checkpoints):
     async def receive(
         self, topic: str, kind: Any = ..., /, timeout: When | None = None, *, close: bool = False
     ) -> Any: ...
-    @checkpoint
+    @must_be_awaited
     async def receive(
         self, topic: str, kind: Any = Any, /, timeout: When | None = None, *, close: bool = False
     ) -> Any:
@@ -101,9 +102,9 @@ class Conversing(Checkpoints):
     def continue_with(self, call: Child[Any]) -> None:
         """Have `call` enqueued in the transaction in which this job succeeds.
 
-        The successor has a new id, and inherits the unique key and the unread messages, but
-        neither signals nor `expires`. `TaskRef.chain` leads to it. The function goes on after this
-        call, so return from it. A child cannot continue.
+        The successor has a new id, and inherits the unique key, the deadline and the unread
+        messages. `TaskRef.chain` leads to it. The function goes on after this call, so return from
+        it. An unread signal or a second call holds the job. A child cannot continue.
         """
         if self._context is None:
             raise RuntimeError(
