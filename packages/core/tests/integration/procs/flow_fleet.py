@@ -1,6 +1,7 @@
 """The App of process_fleet.py. It takes its store and its log from the environment."""
 
 import asyncio
+import contextlib
 import functools
 import logging
 import os
@@ -121,18 +122,23 @@ async def _ask(ref: str) -> None:
     await _send.enqueue(ref)
 
 
-@task(name="race")
-async def _race() -> None:
-    job = current_job()
+@contextlib.asynccontextmanager
+async def _linger(_):
     try:
-        await job.step("ask", _ask, job.id)
-        sent = await job.wait_for("go", float)
-        await job.step("signalled", lambda: _note("resumed", time.time() - sent))
-        ended = max(await job.gather("children", [_now.bind(), _now.bind()]))
-        await job.step("gathered", lambda: _note("resumed", time.time() - ended))
+        yield
     finally:
         # The event comes before, while or after the job parks.
         await asyncio.sleep(random.uniform(0, 0.1))
+
+
+@task(name="race", around=[_linger])
+async def _race() -> None:
+    job = current_job()
+    await job.step("ask", _ask, job.id)
+    sent = await job.wait_for("go", float)
+    await job.step("signalled", lambda: _note("resumed", time.time() - sent))
+    ended = max(await job.gather("children", [_now.bind(), _now.bind()]))
+    await job.step("gathered", lambda: _note("resumed", time.time() - ended))
 
 
 @task(name="crash", max_attempts=1, visibility_timeout=1)

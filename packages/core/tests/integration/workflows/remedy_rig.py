@@ -121,7 +121,7 @@ class Shop:
     async def finish(self):
         """End the pause, and return the state and the effects of each order."""
         self.is_open = True
-        for ref in self.refs:
+        for ref in self.refs if self.state == "waiting" else ():
             if latest := await self._latest(ref):
                 await latest.signal("go")
         await self._resume()

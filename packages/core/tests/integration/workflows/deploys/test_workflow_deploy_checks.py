@@ -4,22 +4,19 @@ import asyncio
 import json
 import sys
 import threading
-from unittest.mock import AsyncMock
 
 import pytest
-from flow_rig import engine_independent, error_of, redrive, stored_job
+from deployment_rig import assert_held
+from flow_rig import engine_independent, redrive, stored_job
 from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import App, current_job
-from alkstore_core._job_records import layout
 from alkstore_core._state.waits import locate_waits
 from alkstore_core._store.records import Records, record
 from alkstore_core.worker import DeadJob, Snooze
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.deploys import Deploys
-from alkstore_core.worker._tasks.workflows.engine import checkpoint
-from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_mem.testing import drain
 
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
@@ -39,11 +36,6 @@ def typo(user: str) -> None:
 async def late_typo(user: str) -> None:
     """Fail after a saved step."""
     raise NameError(await current_job().step("welcome", str, user))
-
-
-async def wrong_kind(user: str) -> None:
-    """Make the library raise `Fail`."""
-    await current_job().gather("welcome", [user])
 
 
 async def other_arguments(account: int) -> None:
@@ -103,7 +95,7 @@ async def test_failed_check_is_only_logged_and_a_rollback_works(store, clock, ca
 
 
 @in_memory
-@pytest.mark.parametrize("function", [wrong_kind, other_arguments, exits, "middleware"])
+@pytest.mark.parametrize("function", [other_arguments, exits, "middleware"])
 async def test_failed_trial_replay_after_a_deploy_leaves_the_job_waiting(store, function):
     """After a deploy, a worker gives a suspended job a trial replay, to see whether the new code
     can continue it. The new code fails in that replay, for example by calling `sys.exit`. The job
@@ -161,7 +153,7 @@ async def test_trial_replay_that_times_out_uses_no_attempt(store, clock, caplog,
 async def test_job_runs_when_its_wait_ends_despite_a_failed_trial_replay(store, clock, event, when):
     """A job waits for a signal, and code that always raises is deployed. A worker gives the job a
     trial replay with the new code, and only logs the failure. During or after that trial, the
-    signal arrives or the wait times out. The job then runs for real, and dies of the error.
+    signal arrives or the wait times out. The job then runs for real, and is held for the error.
     """
     ref, runs = await suspended(store), []
     await clock.advance(999)
@@ -179,7 +171,8 @@ async def test_job_runs_when_its_wait_ends_despite_a_failed_trial_replay(store, 
         assert await deploy(store, new) == 1
         await end_wait()
     await deploy(store, new)
-    assert (len(runs), (await ref.status()).state) == (2, "failed")
+    assert len(runs) == 2
+    assert_held(await ref.status(), "NameError")
 
 
 @in_memory
@@ -197,7 +190,7 @@ async def test_child_still_resumes_its_parent_after_a_failed_trial_replay(store)
     await suspended(store, parent)
     assert [await deploy(store, typo), await deploy(store, typo)] == [1, 0]
     await drain(other)
-    assert await deploy(store, typo) == 2
+    assert await deploy(store, typo) == 1
 
 
 @in_memory
@@ -210,6 +203,7 @@ async def test_error_after_a_new_step_in_a_trial_replay_makes_the_job_dead(store
     errors = [NameError(), Snooze(0)][: 1 + snoozes]
 
     async def new(user: str) -> None:
+        current_job().changed("*")
         await current_job().step("added", str, user)
         raise errors.pop()
 
@@ -252,10 +246,11 @@ async def test_error_in_a_branch_during_a_trial_replay_is_not_saved(store, kind)
 @in_memory
 async def test_job_finishes_after_a_rollback_removes_the_wait_in_its_branch(store):
     """A deploy adds a `job.wait_for` to the end of a `job.map` branch, and a job is suspended at
-    that new wait. After a rollback to the code without the wait, the job succeeds.
+    that new wait. After a rollback that declares the removed wait, the job succeeds.
     """
 
     async def good(user: str) -> list[str]:
+        current_job().changed("all/*/confirmation")
         return await current_job().map("all", old, [user])
 
     async def confirmed(user: str) -> None:
@@ -343,6 +338,7 @@ async def test_middleware_can_recover_from_an_error_in_a_trial_replay(store):
     async def new(user: str) -> str:
         if errors:
             raise errors.pop()
+        current_job().changed("*")
         return user
 
     ref = await suspended(store)
@@ -350,41 +346,12 @@ async def test_middleware_can_recover_from_an_error_in_a_trial_replay(store):
     assert (await ref.status()).state == "succeeded"
 
 
-@in_memory
-async def test_failed_trial_replay_after_a_polling_loop_is_not_repeated(store, caplog):
-    """A suspended job's task contains a loop that polls a running step. A deploy adds a bug after
-    that loop, so the worker's trial replay of the new code fails. An ordinary replay that goes
-    wrong after such a loop may be repeated more slowly, in case timing was the cause. The trial
-    replay is not repeated: the new code runs only once.
-    """
-
-    async def progress():
-        count, enough = 0, asyncio.Event()
-        task = asyncio.create_task(current_job().step("work", enough.wait))
-        while not task.done():
-            await asyncio.sleep(0.02)
-            if (count := count + 1) == 3:
-                enough.set()
-
-    async def before(user: str) -> None:
-        await progress()
-        await old(user)
-
-    async def after(user: str) -> None:
-        await progress()
-        typo(user)
-
-    await suspended(store, before)
-    assert await deploy(store, after) == 1
-    assert "original speed" not in caplog.text
-
-
 @engine_independent
-@pytest.mark.parametrize("dies", [False, True])
+@pytest.mark.parametrize("is_resumed", [False, True])
 @pytest.mark.parametrize("nested", [False, True])
-async def test_step_moved_into_a_branch_does_not_run_twice(store, caplog, nested, dies):
+async def test_step_moved_into_a_branch_does_not_run_twice(store, nested, is_resumed):
     """A job has saved a "charge" step and is suspended. A deploy moves that step into a branch of
-    `job.parallel`, where it would run again. The replay fails before any branch runs a step. After
+    `job.parallel`, where it would run again. The job is held before any branch runs a step. After
     a rollback, the job finishes and has charged only once.
     """
     effects = []
@@ -410,16 +377,11 @@ async def test_step_moved_into_a_branch_does_not_run_twice(store, caplog, nested
         await (current_job().map("all", in_branches, "ab") if nested else in_branches(user))
 
     ref = await suspended(store, before)
-    waiting = await state(store, ref)
-    if dies:
+    if is_resumed:
         await ref.signal("reply")
     await deploy(store, after)
-    if dies:
-        assert "would run twice" in await error_of(store, ref)
-        await redrive(store, ref)
-    else:
-        assert "would run twice" in caplog.text
-        assert await state(store, ref) == waiting
+    assert_held(await ref.status(), "has not reached the saved")
+    if not is_resumed:
         await ref.signal("reply")
     await deploy(store, before)
     await ref.result(timeout=0)
@@ -458,34 +420,11 @@ async def test_unchanged_code_may_reuse_a_name_around_branches(store):
 
 
 @in_memory
-async def test_moved_step_after_a_lost_claim_keeps_the_map_items(store, monkeypatch):
-    """A deploy moves a job's saved step into a `job.map`, which makes the replay fail. By then the
-    worker has saved the map's list of items, and has lost its claim on the job. It does not delete
-    that list after the failure, because another worker may have taken the job over.
-    """
-
-    async def welcome(user):
-        try:
-            await current_job().step("welcome", str, user)
-        finally:
-            inside.get().workflow.run._until = 0
-            monkeypatch.setattr(checkpoint, "confirm_claim", AsyncMock(return_value=False))
-
-    async def moved(user):
-        await current_job().map("all", welcome, [user])
-
-    ref = await suspended(store)
-    await deploy(store, moved)
-    assert await Records(store).get(layout.step(ref.id, "all", "items"))
-
-
-@in_memory
 async def test_deploy_repairs_a_job_whose_map_and_except_block_share_a_step_name(store):
     """A task runs a step named "notify" in each `job.map` branch, and another of that name in an
     `except` block around the map. A branch fails, so the `except` block's step is saved. After a
-    redrive, alkstore mistakes the shared name for a step that has moved into the map, and the job
-    dies. Deploying code that calls the outer step before the map lets the job finish, without
-    repeating any notification.
+    redrive, the branch succeeds, and the job is held because it has acted on the error. Declaring
+    both lets the job finish, without repeating any notification.
     """
     effects, divisors = [], {"a": 1, "b": 0}
 
@@ -504,7 +443,7 @@ async def test_deploy_repairs_a_job_whose_map_and_except_block_share_a_step_name
             raise
 
     async def repaired(user):
-        await notify("failed")
+        current_job().changed("all", "notify")
         await flow(user)
 
     ref = await release(store, flow)[1].enqueue("ada")
@@ -512,8 +451,7 @@ async def test_deploy_repairs_a_job_whose_map_and_except_block_share_a_step_name
     divisors["b"] = 2
     await redrive(store, ref)
     await deploy(store, flow)
-    assert "Checkpoints in @app.task" in await error_of(store, ref)
-    await redrive(store, ref)
+    assert_held(await ref.status(), "job.changed('all')")
     await deploy(store, repaired)
     await ref.result(timeout=0)
     assert effects == ["a: 6", "failed", "b: 3"]

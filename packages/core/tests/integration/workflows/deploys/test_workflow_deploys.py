@@ -35,7 +35,7 @@ class TestChangedCode(OnEveryEngine):
     @engine_independent
     async def test_deploy_may_add_remove_and_reorder_steps(self, store):
         """An `@app.task` job has saved the steps a, b and c, and is asleep. A deploy changes the
-        task's steps to c, x, a and e. The job succeeds, and runs only the new steps x and e.
+        steps to c, x, a and e, and declares that. The job succeeds, and runs only x and e.
         """
         calls = []
 
@@ -44,6 +44,7 @@ class TestChangedCode(OnEveryEngine):
 
             @app.task(name="order", keep_result=600)
             async def order() -> None:
+                current_job().changed(*"abx")
                 for name in before:
                     await current_job().step(name, calls.append, name)
                 await current_job().sleep("pause", 10)
@@ -60,7 +61,7 @@ class TestChangedCode(OnEveryEngine):
 
     @on_memory
     async def test_jobs_continue_after_each_deploy_that_removes_a_wait(self, store):
-        """Twelve jobs are suspended, each waiting for both a "pay" and a "check" signal. One deploy
+        """Twelve jobs are suspended, and need a "check" and then a "pay" signal. One deploy
         replaces the "check" wait with a step, and a second deploy removes the "pay" wait. After
         each deploy, every job resumes and runs the new code, although no signal is ever sent.
         """
@@ -68,15 +69,18 @@ class TestChangedCode(OnEveryEngine):
 
         @apps[0].task(name="order")
         async def first(number: int) -> None:
-            await asyncio.gather(current_job().wait_for("pay"), current_job().wait_for("check"))
+            await current_job().wait_for("check")
+            await current_job().wait_for("pay")
 
         @apps[1].task(name="order")
         async def second(number: int) -> None:
+            current_job().changed("check")
             await current_job().step("added", calls.append, number)
             await current_job().wait_for("pay")
 
         @apps[2].task(name="order")
         async def third(number: int) -> None:
+            current_job().changed("check", "pay")
             await current_job().step("added", calls.append, number)
             calls.append(number + 12)
 
@@ -95,6 +99,7 @@ class TestChangedCode(OnEveryEngine):
 
         @app.task(name="order", keep_result=60)
         async def order() -> None:
+            current_job().changed("approval")
             if settings["approval"]:
                 await current_job().wait_for("approval")
 
@@ -113,6 +118,7 @@ async def waits() -> None:
 
 async def skips() -> None:
     """Return at once, as the code after the deploy does."""
+    current_job().changed("approval")
 
 
 def release(store, function):
@@ -296,6 +302,7 @@ async def test_signal_name_may_change_without_a_deploy(store):
     names = ["approval"]
 
     async def order() -> str:
+        current_job().changed("approval")
         return await current_job().wait_for(names[0], str)
 
     app, task = release(store, order)

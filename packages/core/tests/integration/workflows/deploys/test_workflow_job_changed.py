@@ -296,7 +296,7 @@ class TestUndeclaredChanges:
         """A branch of `job.parallel(return_exceptions=True)` catches a step's failure, saves a
         "pay" step and waits for a signal. A deploy makes the branch re-raise that failure, so the
         replay never reaches "pay". The job must not succeed with the failure as the branch's
-        result. It stays pending under `@app.workflow`, and dies under `@app.task`.
+        result. It stays pending.
         """
 
         def decline():
@@ -320,7 +320,7 @@ class TestUndeclaredChanges:
 
         await site.start(flow(reraises=False), decorator)
         site.deploy(flow(reraises=True), decorator)
-        assert (await site.go()).state == ("pending" if decorator == "workflow" else "failed")
+        assert (await site.go()).state == "pending"
 
     async def test_rollback_of_an_added_step_needs_job_changed(self, site):
         """A suspended job has saved a "mail" step, and a rollback brings back code without that
@@ -343,18 +343,13 @@ async def excused(site):
 class TestDeclaredChanges:
     """Deploys that `job.changed` lets a job continue through."""
 
-    async def test_appended_step_or_new_argument_needs_no_declaration(self, site):
-        """A workflow has saved a "pay" step, and waits for a signal. A deploy changes that step's
-        argument, and adds a "ship" step at the end, without declaring either change with
-        `job.changed`. The job still finishes: it ships, and does not pay again.
+    async def test_appended_step_needs_no_declaration(self, site):
+        """A workflow has saved a "pay" step, and waits for a signal. A deploy adds a "ship"
+        step at the end, without declaring it with `job.changed`. The job still finishes: it ships,
+        and does not pay again.
         """
-
-        async def new(job):
-            await job.step("pay", site.do, "other")
-            await steps(site, "go ship")(job)
-
         await site.start(steps(site, "pay go"))
-        await site.redeploy(new)
+        await site.redeploy(steps(site, "pay go ship"))
         await site.go()
         assert (await site.result(), site.effects) == (None, ["pay", "ship"])
 

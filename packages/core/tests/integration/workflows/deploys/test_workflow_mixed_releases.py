@@ -1,7 +1,5 @@
 """Workflows that workers of release 0.4 and of this release both run during an upgrade."""
 
-import asyncio
-import itertools
 import json
 
 import pytest
@@ -9,7 +7,6 @@ from flow_rig import engine_independent, settle, start
 from task_rig import OnEveryEngine
 
 from alkstore_core._job_records import layout
-from alkstore_core._state.keys import digest
 from alkstore_core._store.records import Records, record
 
 
@@ -35,27 +32,6 @@ class TestMixedReleases(OnEveryEngine):
         assert await ref.signal("answer", "late")
         await settle(app)
         assert await ref.result(timeout=0) == "late"
-
-    async def test_duplicate_cancellation_record_of_0_4_is_ignored(self, app, store):
-        """A task cancels an asyncio task that waits for a signal, and a worker of release 0.4 has
-        stored that cancellation twice. When the current release replays the job, it ignores the
-        duplicate record. The job succeeds with the value that its step had saved.
-        """
-        runs = itertools.count()
-
-        async def flow(job):
-            waiting = asyncio.create_task(job.wait_for("never"))
-            await asyncio.sleep(0.02)
-            waiting.cancel()
-            await asyncio.wait([waiting])
-            return await asyncio.gather(job.step("run", str, next(runs)), job.sleep("rest", 100))
-
-        ref = await start(app, flow, advance=False)
-        prefix = f"{layout.steps(ref.id)}order-"
-        saved = [each async for each in Records(store).scan(prefix)]
-        await _put(store, ref, f"{prefix}{len(saved)}", [digest("never")])
-        await settle(app)
-        assert await ref.result(timeout=0) == ["0", None]
 
     @pytest.mark.parametrize("accepted", [False, True])
     async def test_late_stored_signal_is_delivered(self, app, store, clock, accepted):

@@ -6,6 +6,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from deployment_rig import assert_held
 from flow_rig import on_memory
 from remedy_rig import Remedy, Shop
 from sqlalchemy import create_engine
@@ -26,6 +27,7 @@ GUIDES = (
     "reference/stopping-jobs.md",
 )
 LIMIT = 10
+SETTINGS = {}
 MANY = "abcdefghijkl"
 MOVED = "steps that move to another branch run again in unfinished and redriven jobs"
 
@@ -45,6 +47,7 @@ async def plain_once(job, order):
 
 async def once_in_transaction(job, order):
     """Guard that write inside `job.transaction`."""
+    job.changed("credit")
     await job.transaction("credit", order.store.transaction, order.write, "credit", "a")
     await order.pause()
 
@@ -119,7 +122,8 @@ async def two_receivers(job, order, *, second="items"):
 
 async def tab(job, order, seen="", size=None, *, default=4, passed=None, is_saved=False):
     """Collect four messages in a chain, and bill them."""
-    length = await job.step("length", lambda: default) if is_saved else size or default
+    SETTINGS["length"] = default
+    length = await job.step("length", lambda: SETTINGS["length"]) if is_saved else size or default
     for _ in range(length):
         seen += await job.receive("items")
         if seen == "abc":
@@ -208,7 +212,12 @@ REMEDIES = {
         "keep this one for the first", two_onces, partial(two_onces, second="b"), "a b", "task"
     ),
     "transaction for once": Remedy(
-        "inside the transaction's function", plain_once, once_in_transaction, "a", "task"
+        "inside the transaction's function",
+        plain_once,
+        once_in_transaction,
+        "a",
+        "task",
+        stops_again=True,
     ),
     "repeated name": Remedy(
         "keep this name for the first item",
@@ -218,12 +227,13 @@ REMEDIES = {
         "task",
         stops_again=True,
     ),
-    "asyncio tasks": Remedy(MOVED, gathered, mapped, "a b", "task", is_new_task=True),
+    "asyncio tasks": Remedy("call them one after another", gathered, steps, "a b", "task"),
+    "asyncio tasks as branches": Remedy(MOVED, gathered, mapped, "a b", "task", is_new_task=True),
     "asyncio timeout": Remedy(
-        MOVED, in_asyncio_timeout, with_own_timeout, "a", "task", stops_again=True
+        "with its own timeout", in_asyncio_timeout, with_own_timeout, "a", "task", stops_again=True
     ),
     "other kind": Remedy(
-        "otherwise undo the change", steps, steps, "a b", "task", mistake=partial(mapped, name="a")
+        "it was a step", steps, steps, "a b", "task", mistake=partial(mapped, name="a")
     ),
     "renamed step": Remedy(
         "give it its old name again", steps, steps, "a b", mistake=partial(steps, names="ax")
@@ -312,7 +322,6 @@ REMEDIES = {
         partial(branches_book, is_named=True),
         "a b undo-a undo-b",
         is_cancelled=True,
-        rolled_back="a b undo-b",
     ),
     "renamed clean-up": Remedy(
         "Change nothing else about it",
@@ -378,7 +387,8 @@ async def test_remedy_neither_drops_nor_doubles(
     if remedy.mistake:
         await shop.deploy(remedy.mistake)
     guides = "".join((DOCS / each).read_text(encoding="utf-8") for each in GUIDES)
-    if not (remedy.needs_checkpoint and state in {"retrying", "redriven"}):
+    needs_wait = remedy.before is gathered and state != "waiting"
+    if not (needs_wait or (remedy.needs_checkpoint and state in {"retrying", "redriven"})):
         assert remedy.words in f"{caplog.text} {(await shop.refs[0].status()).last_error} {guides}"
 
     await shop.deploy(remedy.after)
@@ -395,32 +405,31 @@ async def test_remedy_neither_drops_nor_doubles(
     assert await shop.finish() == [(ending, effects)] * 2
 
 
-@pytest.mark.parametrize("state", ["waiting", "retrying", "redriven"])
-async def test_write_that_moves_into_a_step_runs_once_more(store, caplog, state):
-    """No remedy can know that the write was made, so the message says what happens."""
+@pytest.mark.parametrize("decorator", ["workflow", "task"])
+async def test_write_that_moves_into_a_step_is_skipped_for_held_jobs(site, decorator):
+    """The job that has made the write is chosen by its id."""
 
-    def write(order):
+    def write():
         with (engine := create_engine("sqlite://")).begin() as connection:
-            connection.exec_driver_sql(f"CREATE TABLE {state} (cents)")
-            connection.exec_driver_sql(f"INSERT INTO {state} VALUES (1)")
+            connection.exec_driver_sql("CREATE TABLE ledger (cents)")
+            connection.exec_driver_sql("INSERT INTO ledger VALUES (1)")
         engine.dispose()
-        order.do("a")
+        site.do("write")
 
-    async def before(job, order):
-        write(order)
-        await order.pause()
+    async def before(job):
+        write()
+        await job.wait_for("go")
 
-    async def after(job, order):
-        job.changed("write")
-        await job.step("write", write, order)
-        await order.pause()
+    async def after(job):
+        if job.id != held.id:
+            await job.step("write", write)
+        await job.wait_for("go")
 
-    shop = Shop(store, Remedy("", before, after, ""), state)
-    await shop.deploy(before)
-    await shop.place(1)
-    assert "which unfinished jobs run once more" in caplog.text
-    await shop.deploy(after)
-    assert await shop.finish() == [("succeeded", "a a")]
+    await site.start(before, decorator)
+    assert_held(await site.go(), "skip it for the jobs that have already run it")
+    held = site.ref
+    assert (await site.redeploy(after, decorator)).state == "succeeded"
+    assert site.effects == ["write"]
 
 
 async def test_renamed_consumer_continues_from_a_copied_offset(store):

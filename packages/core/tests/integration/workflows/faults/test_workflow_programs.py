@@ -21,7 +21,7 @@ from alkstore_mem.testing import eager
 from alkstore_sqlite import prepare_engine
 
 RUNS_ALL = bool(os.environ.get("ALKSTORE_TEST_FULL"))
-VARIED = ["ledger", "mail_without_steps", "print_book", "race_in_map", "stop_during_a_step"]
+VARIED = ["gathered_chains", "ledger", "print_book", "race_in_map", "stop_during_a_step"]
 SAMPLE = list(PROGRAMS) if RUNS_ALL else VARIED
 
 on_databases = pytest.mark.parametrize("url", ["sqlite", slow("postgres")], indirect=True)
@@ -33,14 +33,14 @@ def under_both(names):
         (name, kind)
         for name in names
         for kind in ("task", "workflow")
-        if kind == "task" or PROGRAMS[name].follows_rules
+        if kind == "task" or not PROGRAMS[name].needs_task
     ]
     return pytest.mark.parametrize(("name", "decorator"), cases)
 
 
 def under_one(names):
     """Like `under_both`, but use `App.task` only for the programs that need it, unless all run."""
-    cases = [(name, "workflow" if PROGRAMS[name].follows_rules else "task") for name in names]
+    cases = [(name, "task" if PROGRAMS[name].needs_task else "workflow") for name in names]
     return under_both(names) if RUNS_ALL else pytest.mark.parametrize(("name", "decorator"), cases)
 
 
@@ -91,20 +91,6 @@ async def test_injected_faults_do_not_change_the_outcome_on_databases(
     as without the fault, except that an interrupted step may repeat.
     """
     await check_faults(name, decorator, store, clock, 3)
-
-
-@on_memory
-async def test_a_shutdown_keeps_a_saved_error(store, clock):
-    """A task sends mail in `job.map` branches that have no steps, and one branch raises. The test
-    repeats this job, shutting its worker down at a different point each time. If the branch's
-    exception was saved before the shutdown, that branch does not run again when the job resumes.
-    """
-    program = PROGRAMS["mail_without_steps"]
-    await (world := FaultyWorld(program, store, clock)).run()
-    shutdowns = [fault for fault in world.passed if fault[0] == "shutdown"]
-    assert shutdowns
-    for fault in shutdowns:
-        await FaultyWorld(program, store, clock, fault=fault).run()
 
 
 @on_memory

@@ -39,7 +39,6 @@ class FaultyWorld(World):
         self._unsaved = {}
         """The effects of the current run that it has not saved, by their checkpoint's name."""
         self._victim = None
-        self._crashed = asyncio.Event()
 
     async def run(self):
         """Run the program with the fault, and check what it did."""
@@ -63,11 +62,6 @@ class FaultyWorld(World):
             effect = super().do_sync(*words)
             self._unsaved.setdefault(caller.name, []).append(effect)
         return effect
-
-    async def hang(self):
-        """Never return, but end with the process."""
-        await self._crashed.wait()
-        raise Suspended
 
     def _reaches(self, run, kind, place):
         self._visits[kind, place] += 1
@@ -110,7 +104,6 @@ class FaultyWorld(World):
         workflow, run, place = point.workflow, point.workflow.run, f"{when} of {point}"
         self._reaches(run, "crash", place)
         if self._has_hit(run, "crash"):
-            self._crashed.set()
             workflow.stop(ClaimLost("crashed"))
         if when == "before add" and self._reaches(run, "shutdown", place):
             run.cause = Cause.SHUTDOWN
@@ -129,7 +122,6 @@ class FaultyWorld(World):
         if self._has_hit(run, "crash", "shutdown"):
             self.may_repeat.update(each for effects in unsaved.values() for each in set(effects))
         if self._has_hit(run, "crash"):
-            self._crashed.clear()
             await self.clock.advance(run.job.claim_expires_at + 1 - self.clock.now())
             return Outcome.LOST
         outcome = await original(jobs, run, error)

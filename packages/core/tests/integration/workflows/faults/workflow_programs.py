@@ -26,8 +26,8 @@ class Program(NamedTuple):
     """Whether it needs a retry or a redrive, which eager mode does not offer."""
     needs_workers: bool = False
     """Whether its result depends on a worker running on time, so that outages are skipped."""
-    follows_rules: bool = True
-    """Whether it can be an `App.workflow`."""
+    needs_task: bool = False
+    """Whether it cannot be an `App.workflow`."""
     sets: Any = ()
     """The job's arguments, which the program gets after the `World`."""
 
@@ -56,16 +56,15 @@ async def import_files(job, world):
     return await job.map("import", import_one, ["a", "bb", "ccc"], concurrency=2)
 
 
-@program(["bill:1", "bill:2", "bill:3"], "bill:1 bill:2 bill:3", follows_rules=False)
+@program(["bill:1", "bill:2", "bill:3"], "bill:1 bill:2 bill:3")
 async def shrinking_query(job, world):
     """Bill the rows of a query that leaves out those already billed."""
 
-    async def unbilled():
-        for row in (1, 2, 3):
-            if not world.effects[f"bill:{row}"]:
-                yield row
+    def unbilled():
+        return [row for row in (1, 2, 3) if not world.effects[f"bill:{row}"]]
 
-    return await job.map("bill", lambda n: job.step("bill", world.do_sync, "bill", n), unbilled())
+    rows = await job.step("unbilled", unbilled)
+    return await job.map("bill", lambda n: job.step("bill", world.do_sync, "bill", n), rows)
 
 
 @program(True, "mail:a mail:b mail:c mail:d mail:owner", sets=[set("abcd")])
@@ -378,26 +377,6 @@ async def shared_budget(job, world):
 # Branches without checkpoints
 
 
-@program(
-    ["mail:a", "LookupError('b')", "sms:a", "sms:b"],
-    "mail:a mail:b sms:a sms:b",
-    follows_rules=False,
-)
-async def mail_without_steps(job, world):
-    """Call async and plain functions once for each user, even if they raise."""
-
-    async def mail(user):
-        receipt = await world.do("mail", user)
-        if user == "b":
-            raise LookupError(user)
-        return receipt
-
-    sent, bounced = await job.map("mail", mail, ["a", "b"], return_exceptions=True)
-    texts = await job.map("sms", partial(world.do_sync, "sms"), ["a", "b"])
-    await job.sleep("pause", "1h")
-    return sent, repr(bounced), *texts
-
-
 @program([0, 2], "fix:1 fix:3 skipped:0:2")
 async def skipped_items(job, world):
     """Keep a list of the items that needed no step."""
@@ -408,20 +387,25 @@ async def skipped_items(job, world):
             await job.step("fix", world.do, "fix", n)
         else:
             skipped.append(n)
-            if world.is_strict:
-                job.skip()
+            job.skip()
 
     await job.map("fix", fix, range(4), concurrency=1)
     await job.step("report", world.do, "skipped", *skipped)
     return skipped
 
 
-@program(["mirror", "fetch"], "fetch use:fetch", follows_rules=False)
-async def hedged_request(job, world):
-    """Cancel a request that never answers."""
-    who, value = await job.race("fetch", origin=world.hang, mirror=partial(world.do, "fetch"))
-    await job.step("use", world.do, "use", value)
-    return who, value
+# Steps in asyncio tasks
+
+
+@program(["put:get:0", "put:get:1"], "get:0 get:1 put:get:0 put:get:1", needs_task=True)
+async def gathered_chains(job, world):
+    """Run two chains of steps in `asyncio.gather`, as an agent framework does."""
+
+    async def chain(n):
+        row = await job.step(f"get-{n}", world.do, "get", n)
+        return await job.step(f"put-{n}", world.do, "put", row)
+
+    return await asyncio.gather(chain(0), chain(1))
 
 
 # Nesting

@@ -25,7 +25,6 @@ class World:
         self.may_repeat = Counter()
         self.signals = [(clock.now() + hour * HOUR, *rest) for hour, *rest in program.signals]
         self.lock = threading.RLock()
-        self.is_strict = decorator == "workflow"
         self.replay = None
         """The `replay` argument for `drain`."""
         define, number = getattr(self.app, decorator), next(_numbers)
@@ -81,10 +80,6 @@ class World:
         """Have an effect if `tx` commits."""
         await self.row.using(tx=tx).enqueue(effect)
         return effect
-
-    async def hang(self):
-        """Never return."""
-        await asyncio.Future()
 
     def until_signal(self):
         """Return the seconds until the next signal."""

@@ -72,7 +72,6 @@ class TestDrainReplay:
 
         async def body(job):
             await asyncio.gather(*(job.step(name, site.do_async, name) for name in "ab"))
-            await job.sleep("s", 5)
 
         await site.start(body, "task", replay=True)
         assert (await site.result(), sorted(site.effects)) == (None, ["a", "b"])

@@ -33,12 +33,6 @@ def number():
     yield 7
 
 
-async def endless(items):
-    """Yield items as an async iterator."""
-    for item in items:
-        yield item
-
-
 MISTAKES = {
     "or atomic, not 7": lambda job, _: job.transaction("a", 7, plain),
     "its factory returned 0, which": lambda job, _: job.transaction("a", int, plain),
@@ -73,12 +67,11 @@ class TestMistakes(OnMemory):
         ref = await start(app, lambda job: MISTAKES[message](job, child))
         assert message in await error_of(store, ref)
 
-    @pytest.mark.parametrize("kind", [iter, endless])
-    async def test_endless_items_fail_the_job(self, site, kind):
+    async def test_endless_items_fail_the_job(self, site):
         """`job.map` gets an iterator that never ends. The job dies instead of reading for ever."""
 
         async def body(job):
-            await job.map("all", awaited, kind(itertools.count()))
+            await job.map("all", awaited, itertools.count())
 
         assert "its items exceed the limit" in (await site.start(body, "task")).last_error
 
