@@ -6,7 +6,7 @@ import json
 import time
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._job_records.ids import channel, digest, new_id, ref_of
+from alkstore_core._job_records.ids import channel, digest, new_id, parent_of, ref_of
 from alkstore_core._job_records.layout import UNSET_SUFFIX
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.names import split_task_queue
@@ -34,7 +34,12 @@ def outcome_record(job: Job, state: str, ttl: int, **more: object) -> RecordWrit
     """Build the outcome of a job that no worker has finished."""
     outcome = {"task": job.queue, "state": state, "attempts": job.attempts, **more}
     key = f"{JOB_PREFIX}{ref_of(job)}/{OUTCOME_PART}"
-    return RecordWrite(key, json.dumps(outcome), new_id(), ttl)
+    return RecordWrite(key, json.dumps(outcome), new_id(), ttl, outcome_owner(job, state))
+
+
+def outcome_owner(job: Job, state: str) -> str | None:
+    """Return the job with which an outcome lasts. A parent must learn of a child's cancellation."""
+    return parent_of(job) if state == "cancelled" else None
 
 
 def child_result_records(

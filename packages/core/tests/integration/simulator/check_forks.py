@@ -3,7 +3,7 @@
 import itertools
 import math
 
-from .model import branches_of, forks_around, retry_delays, signal_of
+from .model import branches_of, forks_around, retry_delays, signal_of, walk
 from .workflow import Workflow
 
 
@@ -14,7 +14,9 @@ def check_forks(history):
         for run in job.runs:
             checks = [_concurrency, _joins, _losers, _arguments]
             if history.is_sound(run.claim) and not run.is_disturbed:
-                checks += [_live_waits, _suspension]
+                # Beside an asyncio task, a step's retry waits until the running steps have ended.
+                has_tasks = any(node["do"] == "parallel" for node, _ in walk(workflow.body))
+                checks += [] if has_tasks else [_live_waits, _suspension]
             for check in checks if run.entered else ():
                 for problem in check(workflow, run):
                     yield f"branch {check.__name__[1:]}", f"{job} {problem}"

@@ -235,6 +235,7 @@ def _signals(workflow):
 
 def _may_be_closed(workflow, signal):
     """Return whether a signal came after the deadline of a wait that closes its name."""
-    if not signal.name.startswith("wait") or forks_around(workflow.body, signal.name):
+    waits = {node["name"] for node, _ in walk(workflow.body) if node["do"] == "wait"}
+    if signal.name.partition("-")[0] not in waits or forks_around(workflow.body, signal.name):
         return False
     return workflow.history.wall_at(signal.ended) >= workflow.deadline(signal.name)[0]
