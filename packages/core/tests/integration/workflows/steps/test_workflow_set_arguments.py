@@ -244,9 +244,9 @@ async def test_a_replay_tells_two_orders_of_the_same_items_apart(app):
 
 
 @on_memory
-async def test_a_set_that_keeps_growing_saves_a_limited_number_of_orders(app, store, caplog):
+async def test_a_set_that_keeps_growing_saves_a_limited_number_of_orders(app, store):
     """A job adds an item to its set before each of many steps. It stops saving their order after a
-    while, logs a warning, and runs every step.
+    while, and runs every step.
     """
     visited = []
 
@@ -261,26 +261,23 @@ async def test_a_set_that_keeps_growing_saves_a_limited_number_of_orders(app, st
     await drain(app)
     saved = [each async for each in Records(store).scan(f"{layout.steps(ref.id)}sets-")]
     assert (len(saved), len(visited)) == (MAX_RECORDS, 3 * MAX_RECORDS)
-    assert caplog.text.count("keeps changing a set") == 1
 
 
 @on_memory
-@pytest.mark.parametrize(("change", "warnings"), [("none", 0), ("grow", 1)])
-async def test_a_replay_warns_if_it_pops_from_a_changed_set(app, caplog, change, warnings):
-    """A job pops two items from its set, and waits. Its replay cannot tell which came first, so it
-    logs a warning if the job had added to the set, and otherwise none.
+async def test_a_replay_that_pops_other_items_is_held(app):
+    """A job adds to its set, and pops all items before its next checkpoint. Its replay cannot tell
+    their order, so it is held before a saved step answers for other items.
     """
 
     @app.task
     async def mail(users: set[str]) -> None:
-        CHANGES[change](users)
-        users.pop()
-        users.pop()
+        CHANGES["grow"](users)
+        await current_job().step("mail", list, [users.pop() for _ in range(len(users))])
         await current_job().sleep("pause", 60)
 
-    await mail.enqueue(WORDS)
-    await drain(app, advance=True)
-    assert caplog.text.count("may pop from the changed set 'users'") == warnings
+    ref = await mail.enqueue(WORDS)
+    await drain(app, advance=True, collect_errors=True)
+    assert "its arguments differ" in (await ref.status()).last_error
 
 
 @on_memory
@@ -319,7 +316,8 @@ async def test_branches_that_begin_together_save_one_order(app, fork):
         else:
             steps = (job.step(f"echo-{n}", str, user) for n, user in enumerate(users))
             values = await asyncio.gather(*steps)
-        await job.sleep("pause", 60)
+        if job.attempt == 1:
+            raise Retry("again")
         return values == list(users)
 
     ref = await mail.enqueue(WORDS)

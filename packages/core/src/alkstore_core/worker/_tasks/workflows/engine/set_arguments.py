@@ -6,7 +6,8 @@ built-in sets. Its first checkpoint saves their order, which `replayed_sets.py` 
 A built-in set can reorder its items when it changes, so the next checkpoint then saves another
 order. Each checkpoint also saves a checksum of the items, from which a replay works out what `pop`
 returned. Restarting the run with stable sets would be simpler, but would release the job's lock and
-repeat its code, even if the job never needs a replay.
+repeat its code, even if the job never needs a replay. If a replay gets another order after all,
+its steps get other arguments, which holds the job.
 """
 
 from __future__ import annotations
@@ -47,9 +48,6 @@ MAX_SETS: Final = 10
 """How many sets are watched for changes. Their checksums are in each record of a checkpoint."""
 LARGE_SET: Final = 1000
 """Above this size, `once` examines a set only if its size suggests that its order has changed."""
-
-REMEDY: Final = "use @app.workflow, which keeps the order"
-LOST_TRACK: Final = f"it keeps changing a set argument, so a replay may get another order; {REMEDY}"
 
 
 def next_position(context: JobContext) -> int:
@@ -152,7 +150,6 @@ class SetArguments:
                 order = watched.unexpected_order()
             except Exception:  # noqa: BLE001 - the job may have changed an item, and so its hash.
                 self._sets.pop(path, None)
-                point.workflow.warn_once("workflow.set_order", LOST_TRACK)
                 continue
             sums[path] = watched.checksum
             if order is not None and self._records <= MAX_RECORDS:
@@ -191,9 +188,7 @@ class SetArguments:
             await self._store(point, self._records, {key: self.orders[key] for key in keys})
 
     async def _store(self, point: Checkpoint, number: int, new: Orders) -> None:
-        if number == MAX_RECORDS:
-            point.workflow.warn_once("workflow.set_order", LOST_TRACK)
-        else:
+        if number < MAX_RECORDS:
             key = f"{layout.steps(point.ref)}{SETS_PART}{number}"
             write = record(key, new, point.workflow.task.status_ttl, point.ref)
             # A concurrent checkpoint of this run may have stored this record with fewer orders.
