@@ -14,6 +14,7 @@ from alkstore_core._job_records.history import READ, fields_of
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import run_all
 from alkstore_core._state.flows.releasing import locate
+from alkstore_core._state.flows.restarts import read_leftovers, restart, without_call
 from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import event
@@ -27,7 +28,7 @@ from alkstore_core.support.stored_names import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Sequence
+    from collections.abc import Collection, Iterable, Sequence
 
     from alkstore_core._state.flows.rechecks import Progress
     from alkstore_core._store.records import Records
@@ -74,7 +75,7 @@ def _receipt_key(version: str) -> str:
 
 
 async def check_inboxes(records: Records, inboxes: Sequence[str], progress: Progress) -> set[str]:
-    """Report the messages of jobs that have ended. Return the other jobs that have messages."""
+    """Pass on or report the messages of ended jobs. Return the other jobs that have messages."""
     found = await records.reader().scan_prefixes([messages_prefix(each) for each in inboxes], 1)
     firsts = {inbox: first[0] for inbox, first in zip(inboxes, found, strict=True) if first}
     readers = await _readers(records, firsts)
@@ -84,9 +85,11 @@ async def check_inboxes(records: Records, inboxes: Sequence[str], progress: Prog
         if ref in jobs:
             progress.postpone(subject, _seconds_to_next_check(first), first.read_at)
             continue
-        progress.again.add(subject)
-        if await _readers(records, (inbox,)) == {inbox: ref}:  # Or else it has just continued.
-            await _report(records, inbox, ref)
+        has_continued = await _readers(records, (inbox,)) != {inbox: ref}
+        if has_continued or await _clear(records, inbox, ref):
+            progress.again.add(subject)
+        else:
+            progress.postpone(subject, _SHORTEST_S, first.read_at)
     return set(jobs)
 
 
@@ -133,46 +136,47 @@ async def _topics(records: Records, inbox: str) -> list[tuple[str, int, bool, in
 
 
 async def report_signals(records: Records, ended: Sequence[str]) -> None:
-    """Report the signals that jobs which have continued did not read.
+    """Set aside the signals that jobs which have continued did not read.
 
-    A successor does not inherit them, because a signal could approve the wrong round.
+    An unread signal holds a job that continues, so these are ones that the job has never waited
+    for, and that came after it had looked.
     """
     links = {keys.job(ref, SUCCESSOR_PART): ref for ref in ended}
     found = {links[e.key]: json.loads(e.value) async for e in records.get_many(list(links))}
     read = {layout.steps(ref): link["signals"] for ref, link in found.items() if "signals" in link}
     for prefix in await records.filled_prefixes(read):
-        used, after, unread = {f"{prefix}{each}.signal" for each in read[prefix]}, "", list[str]()
-        while page := await records.reader().scan_previews(prefix, after, PAGE, 1):
-            unread += (e.key for e, _ in page if e.key.endswith(".signal") and e.key not in used)
-            after = page[-1].record.key
-            if len(page) < PAGE:
-                break
-        for signal in [each async for each in records.get_many(unread)]:
-            await _report_signal(records, signal)
+        for signal in await unread_signals(records, prefix, read[prefix]):
+            async with records.transaction() as session:
+                await _set_signal_aside(session, signal, "unread")
 
 
-async def _report_signal(records: Records, signal: StoredRecord) -> None:
+async def unread_signals(records: Records, prefix: str, read: Iterable[str]) -> list[StoredRecord]:
+    """Return the signals among a job's checkpoints, except those whose digests are in `read`."""
+    used, after, unread = {f"{prefix}{each}.signal" for each in read}, "", list[str]()
+    while page := await records.reader().scan_previews(prefix, after, PAGE, 1):
+        unread += (e.key for e, _ in page if e.key.endswith(".signal") and e.key not in used)
+        after = page[-1].record.key
+        if len(page) < PAGE:
+            break
+    # A record without a value marks a timeout.
+    return [each async for each in records.get_many(unread) if "value" in json.loads(each.value)]
+
+
+async def _set_signal_aside(
+    session: Session, signal: StoredRecord, state: Literal["unread", "discarded"]
+) -> bool:
+    """Move a signal to where the timeline shows it. Return whether it was still there."""
     ref, sent = signal.owner or "", json.loads(signal.value)
-    if "value" not in sent:
-        return  # It marks a timeout.
-    fields = {"state": "unread", "kind": "signal", "topic": sent["name"]}
+    fields = {"state": state, "kind": "signal", "topic": sent["name"]}
     fields |= {"at": sent.get("at", signal.read_at), "value": sent["value"]}
     copy = record(f"{unread_prefix(ref)}signals/{signal.version}", fields, KEEP_S, ref)
-    async with records.transaction() as session:
-        if not await session.delete_record(signal.key, signal.version):
-            return
+    if is_there := await session.delete_record(signal.key, signal.version):
         await session.put_records((copy,))
-    ref = public_id(active_shard.get(), ref)
-    _log.warning(
-        "job %s has continued without reading signal %r, and its successor does not get it; in a "
-        "loop of jobs, send a message instead",
-        *(ref, sent["name"]),
-        extra=event("workflow.unread_signal", ref=ref, signal=sent["name"]),
-    )
+    return is_there
 
 
 async def discard_message(records: Records, job: Job, expected: str | None = None) -> bool:
-    """Set aside the message of the wrong type that holds a job. Return false if there is none.
+    """Set aside the message or unread signal that holds a job. Return false if there is none.
 
     With `expected`, only the message with that version is set aside.
     """
@@ -184,6 +188,8 @@ async def discard_message(records: Records, job: Job, expected: str | None = Non
         return False
     async with records.transaction() as session:
         await layout.announce(session, (layout.JOB + ref,))
+        if key.endswith(".signal"):
+            return await _set_signal_aside(session, message, "discarded")
         return bool(await _set_aside(session, ref, (message,), "discarded"))
 
 
@@ -206,8 +212,12 @@ def _seconds_to_next_check(first: StoredRecord) -> int:
     return interval - first.read_at % interval
 
 
-async def _report(records: Records, inbox: str, ref: str) -> None:
+async def _clear(records: Records, inbox: str, ref: str) -> bool:
+    """Move some of an ended job's messages out of its inbox. Return false if they must wait."""
+    # Read the page first, so that a message which arrives in between is not set aside unexamined.
     page = await records.reader().scan_records(messages_prefix(inbox), "", PAGE)
+    if leftovers := await read_leftovers(records.reader(), ref):
+        return await restart(records, ref, leftovers[0].key)
     async with records.transaction() as session:
         moved = await _set_aside(session, ref, page, "unread")
     if topics := Counter(fields_of(each.value[:READ])["topic"] for each in moved):
@@ -217,6 +227,7 @@ async def _report(records: Records, inbox: str, ref: str) -> None:
             *(ref, ", ".join(f"{count} on topic {topic!r}" for topic, count in topics.items())),
             extra=event("workflow.unread_messages", ref=ref, count=len(moved)),
         )
+    return True
 
 
 async def _set_aside(
@@ -231,7 +242,7 @@ async def _set_aside(
         if await session.delete_record(each.key, each.version):
             # A position can recur once its topic has been empty, so add the version.
             key = f"{unread_prefix(ref)}{each.key.split('/', 2)[2]}-{each.version}"
-            value = f'{{"state": "{state}", {each.value[1:]}'
+            value = f'{{"state": "{state}", {without_call(each.value)[1:]}'
             copies.append(RecordWrite(key, value, each.version, KEEP_S, ref))
     if copies:
         receipts = [RecordWrite(_receipt_key(c.version), "null", c.version, KEEP_S) for c in copies]

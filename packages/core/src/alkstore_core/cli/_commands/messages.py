@@ -97,7 +97,7 @@ async def get(
 async def discard_message(
     job: int | str, queue: str | None, url: str | None, *, as_json: bool
 ) -> None:
-    """Discard the message of the wrong type that holds a job, so that the job continues.
+    """Discard the mistyped message or unread signal that holds a job, so that it continues.
 
     JOB is the job's number or its ref.id. Its timeline still shows the message.
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records.ids import inbox_of
+from alkstore_core._job_records.ids import inbox_of, new_id
 from alkstore_core._state.chains import Latest, find_for_task
 from alkstore_core._state.flows import inboxes
 from alkstore_core.errors import DatabaseError, InvalidArgument
@@ -47,7 +47,8 @@ class Message:
             return None if is_unsure else "refused"
         self.ref = found.ref
         await inboxes.lock_topic(session, found.first, self._topic)
-        return await inboxes.add_message(session, found.first, found.job, self._topic, self._text)
+        texts = {new_id(): self._text}
+        return await inboxes.add_messages(session, found.first, found.job, self._topic, texts)
 
     async def find_job(self, records: Records) -> None:
         """Read the job outside the sender's transaction, which may hold the last connection."""

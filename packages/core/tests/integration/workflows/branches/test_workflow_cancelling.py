@@ -110,7 +110,11 @@ class TestCancellingParents(OnEveryEngine):
         async def parent() -> None:
             job = current_job()
             await job.call("first", child.bind(0))
-            await asyncio.gather(job.call("deep", node.bind(11)), job.call("wide", node.bind(0)))
+            await job.parallel(
+                "both",
+                lambda: job.call("deep", node.bind(11)),
+                lambda: job.call("wide", node.bind(0)),
+            )
 
         async def empty():
             return not await store.queues()

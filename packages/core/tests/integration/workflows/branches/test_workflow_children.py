@@ -1,6 +1,5 @@
 """`job.call` and `job.gather` start child jobs and return their results."""
 
-import asyncio
 from decimal import Decimal
 
 import pytest
@@ -51,14 +50,15 @@ class TestGatherAndCall(OnEveryEngine):
     @engine_independent
     async def test_gather_returns_the_children_that_were_started(self, app):
         """An `@app.task` starts three children with `job.gather`, and is suspended until they end.
-        Its replay passes only one call to that `gather`. It still gets the results of all three
-        children.
+        Its replay passes only one call to that `gather`, and declares that change. It still gets
+        the results of all three children.
         """
         count = [3]
         child = app.task(lambda number: number, name="child")
 
         @app.task(keep_result=60)
         async def parent() -> list[int]:
+            current_job().changed("all")
             return await current_job().gather("all", map(child.bind, range(count[0])))
 
         ref = await parent.enqueue()
@@ -108,7 +108,7 @@ class TestGatherAndCall(OnEveryEngine):
 
     @on_memory
     async def test_concurrent_gathers_continue_independently(self, app, clock, child):
-        """A parent job has three asyncio branches, each of which waits for its own children with
+        """A parent job has three branches, each of which waits for its own children with
         `job.gather`. The children end after 10, 20 and 30 seconds. Each branch continues as soon as
         its own children have ended.
         """
@@ -120,7 +120,8 @@ class TestGatherAndCall(OnEveryEngine):
 
         @app.task(keep_result=600)
         async def parent() -> list[int]:
-            return await asyncio.gather(*(branch(current_job(), each) for each in (20, 10, 30)))
+            job = current_job()
+            return await job.map("all", lambda delay: branch(job, delay), (20, 10, 30))
 
         ref = await parent.enqueue()
         await drain(app, advance=True)

@@ -1,12 +1,12 @@
 """`job.map` and `job.parallel`: items, concurrency, failures and the order of a replay."""
 
 import asyncio
-import itertools
 import threading
 from decimal import Decimal
 from functools import partial
 
 import pytest
+from deployment_rig import assert_held
 from flow_rig import engine_independent, error_of, on_memory, redrive, settle, start
 from task_rig import OnEveryEngine, reaches, running
 from waiting import until
@@ -25,22 +25,22 @@ class TestMap(OnEveryEngine):
     @engine_independent
     async def test_items_are_saved_with_their_types(self, app):
         """`job.map` iterates over a query's rows, and each branch deletes its row and then sleeps.
-        The query returns fewer rows in each replay, but `map` uses the rows that it saved at the
-        start. They keep their types, such as tuple and `Decimal`.
+        The query returns fewer rows in each replay, which the workflow declares, so `map` uses the
+        rows that it saved at the start. They keep their types, such as tuple and `Decimal`.
         """
         rows, seen = [(1, Decimal(2)), (3, Decimal(4))], []
 
-        async def query():
-            for row in rows:
-                yield row
+        def remove(row):
+            rows.remove(row)
 
         async def flow(job):
             async def one(row):
-                await job.step("remove", rows.remove, row)
+                await job.step("remove", remove, row)
                 await job.sleep("pause", 5)
                 return row
 
-            seen.extend(await job.map("all", one, query(), concurrency=1))
+            job.changed("all")
+            seen.extend(await job.map("all", one, list(rows), concurrency=1))
 
         await start(app, flow)
         assert seen == [(1, Decimal(2)), (3, Decimal(4))]
@@ -98,16 +98,14 @@ class TestMap(OnEveryEngine):
         """
         broken, done = {1, 2, 4}, []
 
-        async def work(n, _nonce):
+        async def work(n):
             if n in broken:
                 raise Fail(f"item {n}")
             done.append(n)
 
-        async def flow(job, nonces=itertools.count()):  # noqa: B008
-            await job.map(
-                "all", lambda n: job.step("work", work, n, next(nonces)), range(6), concurrency=2
-            )
-            await job.step("report", int, next(nonces))
+        async def flow(job):
+            await job.map("all", lambda n: job.step("work", work, n), range(6), concurrency=2)
+            await job.step("report", int)
             await job.sleep("pause", 5)
 
         ref = await start(app, flow)
@@ -278,6 +276,7 @@ class TestChangedReplay(OnEveryEngine):
         paid, audited, deployed = [], [], []
 
         async def flow(job):
+            job.changed("all/*/audit")
             budget = [1]
 
             async def one(n):
@@ -297,10 +296,10 @@ class TestChangedReplay(OnEveryEngine):
         assert (paid, sorted(audited)) == ([(2, 1)], [0, 1, 2])
 
     @pytest.mark.parametrize("is_nested", [False, True])
-    async def test_step_inserted_in_a_race_loser_makes_the_job_dead(self, app, store, is_nested):
+    async def test_step_inserted_in_a_race_loser_holds_the_job(self, app, is_nested):
         """A branch of `job.race` saves a "charge" step, and then loses the race. A deploy inserts
         an "audit" step before "charge". A branch that has lost may not run new steps, so the replay
-        stops at "audit" and cannot reach "charge". The job dies with an error that names "charge".
+        stops at "audit" and cannot reach "charge". The reason of the hold names "charge".
         """
         deployed = []
 
@@ -319,9 +318,8 @@ class TestChangedReplay(OnEveryEngine):
             deployed.append(1)
             await job.sleep("pause", 5)
 
-        assert "hides the saved 'order/work/charge'" in await error_of(
-            store, await start(app, flow)
-        )
+        status = await (await start(app, flow)).status()
+        assert_held(status, "hides the saved 'order/work/charge'")
 
     async def test_redriven_branches_follow_the_finished_ones(self, app, store):
         """A `job.map` with `concurrency=1` has the items 0 to 4. Items 0, 1 and 2 fail, and the job
@@ -354,27 +352,3 @@ class TestChangedReplay(OnEveryEngine):
         await drain(app)
         assert await ref.result(timeout=0) == [3, 4, 0, 1, 2]
         assert most == [1] * 5
-
-    @pytest.mark.parametrize("seconds", [0, 0.001])
-    async def test_moving_work_into_a_step_repeats_no_item(self, app, store, seconds):
-        """A task's `job.map` calls a payment function directly, without `job.step`, and one of
-        three payments fails. A deploy wraps that function in a step, and the job is redriven. Only
-        the failed payment runs again.
-        """
-        paid, deployed = [], []
-
-        async def pay(n):
-            await asyncio.sleep(seconds)
-            if n == 1 and not deployed:
-                raise Fail
-            paid.append(n)
-
-        async def flow(job):
-            await job.map("all", partial(job.step, "pay", pay) if deployed else pay, range(3))
-
-        ref = await start(app, flow)
-        deployed.append(1)
-        await redrive(store, ref)
-        await settle(app)
-        assert (await ref.status()).state == "succeeded"
-        assert sorted(paid) == [0, 1, 2]

@@ -161,7 +161,9 @@ class TestRace(OnEveryEngine):
                 await job.wait_for("never")
 
             async def pay(n):
-                if not stopped:
+                if stopped:
+                    job.skip()
+                else:
                     await job.step("send", calls.append, f"send {n}")
                     await job.sleep("clearing", 10 * n)
                     await job.step("book", calls.append, f"book {n}")

@@ -4,6 +4,7 @@ import asyncio
 import uuid
 
 import pytest
+from deployment_rig import assert_held
 from flow_rig import engine_independent, on_memory, redrive, stored_job
 from task_rig import reaches, running
 from waiting import until
@@ -171,16 +172,15 @@ async def test_eager_mode_runs_the_clean_up_in_the_cancel(site, trip, task):
 
 
 @on_memory
-@pytest.mark.parametrize("last_call", ["release", None, "missing"])
-async def test_a_successor_starts_with_the_clean_up_set_for_it(site, caplog, last_call):
+@pytest.mark.parametrize("last_call", ["release", None])
+async def test_a_successor_starts_with_the_clean_up_set_for_it(site, last_call):
     """A successor is cancelled before its first run. Its predecessor's work is never undone."""
 
     def body(job):
         job.on_cancel(site.child.bind("refund"))
         job.step_sync("charge", int)
         job.continue_with(site.flow.using(delay="30d").bind())
-        if last_call != "missing":
-            job.on_cancel(last_call and site.child.bind(last_call))
+        job.on_cancel(last_call and site.child.bind(last_call))
 
     site.deploy(body)
     await site.flow.using(unique_key="k").enqueue()
@@ -188,24 +188,42 @@ async def test_a_successor_starts_with_the_clean_up_set_for_it(site, caplog, las
     assert await (await site.flow.find("k")).cancel()
     await drain(site.app)
     assert site.effects == (["release"] if last_call == "release" else [])
-    assert ("its clean-up ends with it" in caplog.text) == (last_call == "missing")
 
 
 @on_memory
-async def test_a_clean_up_before_a_later_step_does_not_pass_on(site, caplog):
-    """It follows `continue_with`, but undoes a step of this job, whose success is final."""
+@pytest.mark.parametrize("remedy", ["deploy", "cancel"])
+async def test_a_clean_up_that_would_end_with_its_job_holds_it(site, remedy):
+    """A cancel still runs the clean-up, and a deploy that removes it lets the job continue."""
+
+    def body(job):
+        job.on_cancel(site.child.bind("release"), name="car")
+        job.step_sync("book", site.do, "book")
+        job.continue_with(site.flow.using(delay="30d").bind())
+
+    def corrected(job):
+        body(job)
+        job.on_cancel(None, name="car")
+
+    assert_held(await site.start(body), "clean-up 'car' would end", "on_cancel(..., name='car')")
+    if remedy == "deploy":
+        site.deploy(corrected)
+        await drain(site.app)
+        assert (await site.ref.status()).state == "succeeded"
+    assert await site.ref.chain.cancel()
+    await drain(site.app)
+    assert site.effects == (["book"] if remedy == "deploy" else ["book", "release"])
+
+
+@on_memory
+async def test_a_clean_up_before_a_later_step_does_not_pass_on(site):
+    """It follows `continue_with`, but undoes a step of this job, so the job is held."""
 
     def body(job):
         job.continue_with(site.flow.using(delay="30d").bind())
         job.on_cancel(site.child.bind("refund"))
         job.step_sync("charge", int)
 
-    site.deploy(body)
-    ref = await site.flow.enqueue()
-    await drain(site.app)
-    assert await ref.chain.cancel()
-    await drain(site.app)
-    assert (site.effects, "its clean-up ends with it" in caplog.text) == ([], True)
+    assert_held(await site.start(body), "its clean-up would end with it")
 
 
 def servers(site, names, name_of=str, ending=lambda job: job.wait_for("go")):
@@ -267,14 +285,33 @@ async def test_a_cancel_enqueues_more_clean_ups_than_one_page(site, store):
 
 
 @on_memory
-async def test_unnamed_clean_ups_of_two_branches_warn_once(site, caplog):
-    """Only the last one runs."""
-    await site.start(servers(site, "abc", lambda _: None))
+async def test_unnamed_clean_ups_of_two_branches_hold_the_job(site):
+    """A deploy that names them ends the hold, and a cancel then runs each one once."""
+    status = await site.start(servers(site, "abc", lambda _: None))
+    assert_held(status, "'servers/1' replaces the clean-up of branch 'servers/0'", "name=...")
+    await site.redeploy(servers(site, "abc"))
     assert await site.ref.cancel()
     await site.run()
-    assert site.effects == ["delete c"]
-    assert caplog.text.count("'servers/1' replaces the clean-up of branch 'servers/0'") == 1
-    assert caplog.text.count("name=...") == 1
+    assert sorted(site.effects) == ["delete a", "delete b", "delete c"]
+
+
+@on_memory
+async def test_branches_may_set_the_same_clean_up_or_replace_that_of_an_earlier_fork(site):
+    """Neither loses a clean-up by accident, so the job is not held."""
+
+    async def body(job):
+        async def stage(name):
+            job.on_cancel(site.child.bind(name))
+            await job.step("work", int)
+
+        await job.map("first", stage, ["first", "first"])
+        await job.map("second", stage, ["second"])
+        await job.wait_for("go")
+
+    assert (await site.start(body)).last_error is None
+    assert await site.ref.cancel()
+    await site.run()
+    assert site.effects == ["second"]
 
 
 @on_memory
@@ -319,8 +356,8 @@ async def test_a_bad_name_or_too_many_fail_the_job(site, monkeypatch, names, err
 
 
 @on_memory
-async def test_named_clean_ups_pass_on_one_by_one(site, caplog):
-    """A successor inherits two names. It passes one on, and is warned that the other ends."""
+async def test_named_clean_ups_pass_on_one_by_one(site):
+    """A successor inherits two names. It passes one on, and is held because of the other."""
     rounds = iter([("a", "b"), ("a",)])
 
     def body(job):
@@ -328,14 +365,11 @@ async def test_named_clean_ups_pass_on_one_by_one(site, caplog):
         for name in next(rounds):
             job.on_cancel(site.child.bind(name), name=name)
 
-    site.deploy(body)
-    ref = await site.flow.enqueue()
-    await drain(site.app, replay=False)
-    assert "ends with it" not in caplog.text
-    await drain(site.app, advance=60, replay=False)
-    assert await ref.chain.cancel()
+    assert (await site.start(body)).state == "succeeded"
+    assert_held(await site.ref.chain.status(), "its clean-up 'b' would end with it")
+    assert await site.ref.chain.cancel()
     await drain(site.app)
-    assert (site.effects, "its clean-up ends with it" in caplog.text) == (["a"], True)
+    assert sorted(site.effects) == ["a", "b"]
 
 
 @on_memory

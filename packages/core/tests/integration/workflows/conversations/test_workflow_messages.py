@@ -5,6 +5,7 @@ import contextlib
 import functools
 import queue
 import uuid
+from datetime import UTC, datetime
 from decimal import Decimal
 
 import pydantic
@@ -152,14 +153,14 @@ async def test_a_dead_job_accepts_messages_for_its_redrive(site, store):
 async def test_a_mistyped_message_holds_the_job(site, store, remedy):
     """The job goes on once the message is discarded, or a deploy accepts it."""
 
-    async def lenient(job):
+    async def tolerant(job):
         return [await job.receive("in") for _ in range(4)]
 
     await site.start(until_zero)
     await send(site, 1, "two", 3, 0)
     assert_held(await site.run(), "'in #2'", "wrong type")
     if remedy == "deploy":
-        await site.redeploy(lenient)
+        await site.redeploy(tolerant)
     else:
         assert await discard_message(Records(store), await stored_job(store, site.ref))
         await site.run()
@@ -274,22 +275,6 @@ async def test_a_full_topic_rejects_a_message(site, store, monkeypatch, limit):
 
 
 @on_memory
-async def test_a_parallel_that_loses_reports_its_messages(site, caplog):
-    """One of two approvals has come when the deadline wins."""
-
-    async def body(job):
-        approvals = (lambda: job.receive("in")), (lambda: job.receive("other"))
-        await job.race(
-            "first", both=lambda: job.parallel("p", *approvals), late=lambda: job.sleep("s", 5)
-        )
-
-    await begin(site, body)
-    await send(site, 1)
-    await site.run()
-    assert caplog.text.count("had received 'first/both/p/0/in #1'") == 1
-
-
-@on_memory
 async def test_a_branch_handles_the_message_that_it_has_taken(site):
     """A rival is ready to win just after a branch has received. The branch's step still runs."""
 
@@ -308,19 +293,61 @@ async def test_a_branch_handles_the_message_that_it_has_taken(site):
 
 
 @on_memory
-async def test_a_default_that_cannot_be_saved_is_reported(site, caplog):
-    """A secret keeps the model from being stored. The message arrives, with a warning."""
+async def test_a_default_that_cannot_be_saved_holds_the_job(site, caplog):
+    """A secret keeps the model from being stored, so its id would differ in every replay."""
 
     class Login(pydantic.BaseModel):
         token: pydantic.SecretStr
         id: uuid.UUID = pydantic.Field(default_factory=uuid.uuid4)
 
     await site.start(lambda job: job.receive_sync("in", Login).token.get_secret_value())
-    await send(site, {"token": "hidden"})
-    await site.run()
-    assert await site.result() == "hidden"
-    assert "another value in every replay" in caplog.text
+    await send(site, {"token": "hidden"}, {"token": "whole", "id": str(uuid.uuid4())})
+    assert_held(await site.run(), "another value in every replay")
     assert "hidden" not in caplog.text
+    assert await Fleet(site.store).discard_message(site.ref.id)
+    await site.run()
+    assert await site.result() == "whole"
+
+
+@on_memory
+@pytest.mark.parametrize("close", [False, True])
+@pytest.mark.parametrize("form", [lambda end: end, datetime.isoformat], ids=["datetime", "text"])
+async def test_a_message_after_a_fixed_time_stays_unread(site, clock, form, close):
+    """No worker runs until both bids are sent. The late one is left for a later `receive`."""
+    end = form(datetime.fromtimestamp(clock.now() + 10, UTC))
+
+    async def body(job):
+        bids = []
+        with contextlib.suppress(TimeoutError):
+            while True:
+                bids.append(await job.receive("in", timeout=end, close=close))
+        await job.wait_for("go")
+        return [bids, await job.receive("in", timeout=0)]
+
+    site.deploy(body)
+    site.ref = await site.flow.enqueue()
+    for seconds, bid in ((9, "in time"), (1, "late")):
+        await clock.advance(seconds)
+        await send(site, bid)
+    await site.run()
+    assert await site.ref.send("in", "later") != close
+    await site.go()
+    assert await site.result() == [["in time"], "late"]
+
+
+@on_memory
+@pytest.mark.parametrize(("seconds", "state"), [(9, "succeeded"), (10, "failed")])
+async def test_a_signal_after_a_fixed_time_is_late(site, clock, seconds, state):
+    """The job reaches its wait only afterwards. Once it is dead, it takes the signal again."""
+    end = datetime.fromtimestamp(clock.now() + 10, UTC)
+    site.deploy(lambda job: job.wait_for_sync("go", timeout=end), max_attempts=1)
+    site.ref = await site.flow.enqueue()
+    await clock.advance(seconds)
+    assert (await site.go()).state == state
+    if state == "failed":
+        assert await site.ref.signal("go")
+        await redrive(site.store, site.ref)
+        assert (await site.run()).state == "succeeded"
 
 
 @on_memory

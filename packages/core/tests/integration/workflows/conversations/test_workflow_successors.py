@@ -1,17 +1,16 @@
 """Successors: `job.continue_with` and `task.find`."""
 
-import contextlib
-import re
 from datetime import timedelta
 
 import pytest
+from deployment_rig import assert_held
 from flow_rig import engine_independent, on_memory, stored_job
 from task_rig import reaches, running
 
-from alkstore_core import App, CodecError, Fail, current_job
+from alkstore_core import App, Fail, current_job
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
-from alkstore_core.fleet import Fleet
+from alkstore_core.worker._tasks.execution.follow_ups import Successor
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 
@@ -161,98 +160,80 @@ async def test_enqueuing_ones_own_key_warns(store, caplog, until):
 
 
 @on_memory
-async def test_a_loop_that_does_not_return_is_told_to(site, caplog):
-    """Only the last `continue_with` counts, and the worker warns once."""
-    await site.start(lambda job: [job.continue_with(site.child.bind(each)) for each in "abc"])
-    assert (site.effects, caplog.text.count("so return after it")) == (["c"], 1)
-
-
-async def signals_of(store, ref):
-    """Return the events about signals in a job's timeline."""
-    events = await Fleet(store).timeline(ref.id)
-    return [(e.kind, e.name, e.state, e.preview) for e in events if e.kind in {"signal", "wait"}]
-
-
 @pytest.mark.parametrize("decorator", ["workflow", "task"])
-@pytest.mark.repeat_on("(sqlite|postgres)-task")
-async def test_the_hand_over_reports_each_unread_signal(site, store, clock, caplog, decorator):
-    """One comes early and one during the last step. Read ones and a timeout are not reported."""
+async def test_a_second_call_holds_the_job(site, decorator):
+    """No successor starts. A deploy ends the hold, unless it would repeat a task's code."""
 
-    async def charge():
-        assert await site.ref.signal("stop", {"by": "é"})
+    def calls(names):
+        return lambda job: [job.continue_with(site.child.bind(each)) for each in names]
 
-    async def body(job):
-        await job.wait_for("round-1", signal="go")
-        with contextlib.suppress(CodecError):
-            await job.wait_for("mistyped", int)
-        with contextlib.suppress(TimeoutError):
-            await job.wait_for("never", timeout=0)
-        await job.step("charge", charge)
-        job.continue_with(site.child.bind("next"))
-
-    site.deploy(body, decorator, keep_finished="9d")
-    site.ref = await site.flow.enqueue()
-    for name in ("go", "mistyped", "early"):
-        assert await site.ref.signal(name, "x")
-    await site.run()
-    await clock.advance(86_400)
-    await Records(store).prune()
-    events = await signals_of(store, site.ref)
-    assert sorted(each for each in events if each[1] in {"early", "stop"} or "unread" in each) == [
-        ("signal", "early", "unread", '"x"'),
-        ("signal", "stop", "unread", '{"by": "é"}'),
-    ]
-    assert sorted(re.findall(r"without reading signal '(\w+)'", caplog.text)) == ["early", "stop"]
-    await clock.advance(30 * 86_400)
-    await Records(store).prune()
-    assert not [each async for each in Records(store).scan("unread/")]
+    assert_held(await site.start(calls("ab"), decorator), "continue_with twice")
+    await site.redeploy(calls("a"), decorator)
+    if decorator == "task":
+        assert site.effects == []
+        await site.run_now()
+    assert site.effects == ["a"]
 
 
 @on_memory
-async def test_a_signal_that_loses_its_race_is_unread(site, clock, caplog):
-    """The stop comes after the due date, while no worker runs."""
+@pytest.mark.parametrize(
+    ("options", "seconds"), [({}, 100), ({"expires": None}, None), ({"expires": 500}, 530)]
+)
+async def test_a_successor_inherits_the_deadline(site, clock, options, seconds):
+    """The job works for 30 seconds after `continue_with`, which does not move the deadline."""
 
     async def body(job):
-        await job.race("r", stop=lambda: job.wait_for("stop"), due=lambda: job.sleep("due", 5))
+        job.continue_with(site.child.using(delay=10, **options).bind("next"))
+        await job.step("work", clock.advance, 30)
+
+    site.deploy(body)
+    began = clock.now()
+    await site.flow.using(expires=100).enqueue()
+    await drain(site.app, replay=False)
+    (successor,) = await site.store.queue("child").jobs()
+    assert successor.expires_at == (seconds and began + seconds)
+
+
+@on_memory
+async def test_a_chain_that_has_just_expired_has_an_expired_successor(site, clock):
+    """The job itself succeeds. A redrive of the successor removes the deadline."""
+
+    async def body(job):
+        await job.step("work", clock.advance, 5)
         job.continue_with(site.child.bind("next"))
 
     site.deploy(body)
-    site.ref = await site.flow.enqueue()
-    await drain(site.app)
-    await clock.advance(10)
-    assert await site.ref.signal("stop")
+    site.ref = await site.flow.using(expires=5).enqueue()
+    assert (await site.run()).state == "succeeded"
+    assert (await site.ref.chain.status()).last_error == "expired"
+    assert "next" not in site.effects
+    (successor,) = await site.store.queue("child").jobs()
+    assert await site.store.queue("child").sweep_expired()
+    assert await site.store.queue("child").redrive(successor.id)
     await site.run()
-    assert caplog.text.count("without reading signal 'stop'") == 1
+    assert "next" in site.effects
 
 
 @on_memory
-@pytest.mark.parametrize("continues", [False, True])
-async def test_only_a_hand_over_reports_signals(site, caplog, continues):
-    """A task without checkpoints gets a signal, which a worker checks before the job runs."""
-    site.deploy(lambda job: continues and job.continue_with(site.child.bind("next")), "task")
-    site.ref = await site.flow.using(delay=5).enqueue()
-    assert await site.ref.signal("stop")
-    await drain(site.app)
+async def test_a_slow_commit_does_not_move_the_deadline(site, clock, monkeypatch):
+    """The engine counts the successor's `expires` from a time that is 20 seconds later."""
+    added_to = Successor.added_to
+
+    def slowly(self, *args):
+        self._now = lambda: clock.now() - 20
+        return added_to(self, *args)
+
+    monkeypatch.setattr(Successor, "added_to", slowly)
+    site.deploy(lambda job: job.continue_with(site.child.using(delay=100).bind("next")))
+    site.ref = await site.flow.using(expires=100).enqueue()
     await site.run()
-    assert ("without reading signal" in caplog.text) == continues
-
-
-@on_memory
-@pytest.mark.parametrize("first", [None, 100])
-@pytest.mark.parametrize("options", [{}, {"expires": None}, {"expires": 50}])
-async def test_a_dropped_deadline_warns_once(site, caplog, first, options):
-    """The successor's call must say what becomes of the job's `expires`."""
-    site.deploy(lambda job: job.continue_with(site.child.using(**options).bind("next")), "task")
-    for _ in range(2):
-        await site.flow.using(expires=first).enqueue()
-    await drain(site.app)
-    assert site.effects == ["next"] * 2
-    assert caplog.text.count("`expires` does not pass") == bool(first and not options)
+    assert "expired" in (await site.ref.chain.status()).last_error
+    assert "next" not in site.effects
 
 
 @on_memory
 async def test_a_deadline_that_has_passed_expires_the_successor(site):
-    """The guide's way to pass a deadline on gives a negative duration."""
+    """An `expires` that is computed from a deadline can be negative."""
     left = timedelta(seconds=-0.5)
     site.deploy(lambda job: job.continue_with(site.child.using(expires=left).bind("next")))
     site.ref = await site.flow.enqueue()

@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-import logging
 from typing import TYPE_CHECKING
 
 from alkstore_core._attempts.exceptions import Snooze
-from alkstore_core.support.logs import job_event
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core.worker._tasks.workflows.engine.forks.branches import Fork, ForkBranch
-
-_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 async def save_outcome(
@@ -28,28 +24,8 @@ async def save_outcome(
         inside = (s for each in board.forks for s in each.branches.values() if fork in s.path)
         losers = [s for s in inside if s.path[fork] != winner and s.has_checkpoints()]
         fields["losers"] = [each.name for each in losers]
-        _report_messages(fork, losers)
     await point.decide(point.write("value", None, value=winner, **fields))
     fork.winner = winner
-
-
-def _report_messages(race: Fork, losers: Sequence[ForkBranch]) -> None:
-    """Log the messages that losing branches have received, and that nothing will now handle."""
-    if names := [each.point.name for each in losers if each.point.has_message]:
-        run = race.point.workflow.run
-        _log.warning(
-            "%s: job %d: %s has stopped the branch that had received %s; the timeline shows those "
-            "messages",
-            *(run.route.executor.label, run.job.id, race.point, ", ".join(map(repr, names))),
-            extra=job_event("branch.unused_messages", run.job, count=len(names)),
-        )
-
-
-def has_acted(fork: Fork) -> bool:
-    """Return whether an earlier run went on to a checkpoint after this fork."""
-    above = fork.owner.path.items() if fork.owner else ()
-    names = ["", *(each.branches[side].name for each, side in above)]
-    return any(map(fork.board.replay.is_behind, names))
 
 
 async def check_success(fork: Fork, key: str) -> None:
@@ -57,7 +33,7 @@ async def check_success(fork: Fork, key: str) -> None:
     if not (fork.saved and key in fork.saved["raised"]):
         return
     point = fork.point
-    if has_acted(fork):
+    if fork.has_acted():
         point.workflow.differs(
             point,
             f"the workflow has acted on an error of branch {key!r}, which this run does not raise; "
