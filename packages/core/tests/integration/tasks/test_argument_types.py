@@ -297,20 +297,44 @@ def test_a_step_keeps_enum_members_among_untyped_items(annotation):
     assert run_as_step(give) == [behaviour(give())] * 2
 
 
-def test_a_step_returns_the_value_of_a_member_whose_class_cannot_be_found():
-    """A `StrEnum` cannot be imported by its name. Its member arrives as text, without an error."""
-    kind = enum.StrEnum("Nameless", {"PAID": "paid"})
-    assert run_as_step(lambda: [kind.PAID, Level.LOW]) == [behaviour(["paid", Level.LOW])] * 2
+def test_a_step_keeps_a_member_whose_class_cannot_be_imported():
+    """The `StrEnum` has another name than its variable, and the step does not capture it."""
+    kinds = [enum.StrEnum("Nameless", {"PAID": "paid"})]
+    assert run_as_step(lambda: [kinds[0].PAID]) == [behaviour([kinds[0].PAID])] * 2
+
+
+def test_a_step_keeps_the_member_of_its_own_local_class():
+    """A factory has since made another class of the same name."""
+
+    def make():
+        class Verdict(enum.StrEnum):
+            FRAUD = "fraud"
+
+        return Verdict
+
+    own, _newer = make(), make()
+    assert run_as_step(lambda: own.FRAUD) == [behaviour(own.FRAUD)] * 2
+
+
+def test_no_run_gets_the_member_of_a_class_that_the_step_defines():
+    """A replay in another process would not have the class."""
+
+    def screen():
+        class Verdict(enum.StrEnum):
+            FRAUD = "fraud"
+
+        return Verdict.FRAUD
+
+    assert run_as_step(screen) == [behaviour("fraud")] * 2
 
 
 Coin = enum.Enum("Coin", {"EUR": "eur"}, type=str)
 Access = enum.IntFlag("Access", ["READ", "WRITE"])
 
 
-def test_a_step_returns_the_value_of_a_member_that_prints_its_name(caplog):
-    """An untyped step returns a `(str, Enum)`. It arrives as text as in 0.6, with a warning."""
-    assert run_as_step(lambda: [Coin.EUR, Status.PAID]) == [behaviour(["eur", Status.PAID])] * 2
-    assert re.findall(r"a step has returned a (\w+)", caplog.text) == ["Coin"]
+def test_a_step_keeps_a_member_that_prints_its_name():
+    """An untyped step returns a `(str, Enum)`."""
+    assert run_as_step(lambda: [Coin.EUR, Status.PAID]) == [behaviour([Coin.EUR, Status.PAID])] * 2
 
 
 class Rank(enum.IntEnum):

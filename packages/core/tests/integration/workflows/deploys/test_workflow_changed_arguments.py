@@ -2,6 +2,7 @@
 
 import functools
 import json
+from fractions import Fraction
 
 import pytest
 from deployment_rig import assert_held
@@ -88,7 +89,7 @@ class TestChangedArguments:
 
         await site.start(body)
         calls.reverse()
-        assert_held(await site.go(), "arguments")
+        assert_held(await site.go(), "'A.quote' to" if difference == "class" else "arguments")
 
     @pytest.mark.parametrize("changed", [{"to": "b"}, {"cc": "a"}, {"to": "a", "cc": "b"}, {}])
     async def test_changed_keyword_arguments_hold_the_job(self, site, changed):
@@ -107,7 +108,8 @@ class TestChangedArguments:
 
     async def test_numbered_steps_in_another_order_hold_the_job(self, site):
         """A loop mails two users in the steps `mail-0` and `mail-1`, and the list is reversed after
-        `mail-0` has run. The job is held before `mail-1` can mail the first user again.
+        `mail-0` has run. The job is held before `mail-1` can mail the first user again,
+        even with `check_arguments=False`.
         """
         users = ["a", "b"]
 
@@ -116,7 +118,7 @@ class TestChangedArguments:
                 await job.step(f"mail-{n}", site.do, user)
                 await job.wait_for(f"wait-{n}", signal="go")
 
-        await site.start(body)
+        await site.start(body, check_arguments=False)
         users.reverse()
         assert_held(await site.go(), "arguments that 'mail-0' had")
         assert site.effects == ["a"]
@@ -163,35 +165,77 @@ class TestCheckArguments:
     """A deploy changes the batch size of a loop that numbers its steps."""
 
     @pytest.mark.parametrize("size", [1, 3])
-    async def test_option_holds_the_job_until_a_rollback(self, site, size):
-        """With `check_arguments`, the job is held. After a rollback, each item is sent once."""
+    async def test_job_is_held_until_a_rollback(self, site, size):
+        """After a rollback, each item is sent once."""
         await site.start(_in_batches(site, 2))
-        site.deploy(_in_batches(site, size), check_arguments=True)
+        site.deploy(_in_batches(site, size))
         assert_held(await site.go(), "step 'send-0'", "roll it back", "counts as done")
-        await site.redeploy(_in_batches(site, 2), check_arguments=True)
+        await site.redeploy(_in_batches(site, 2))
         assert (await site.result(), site.effects, await _changes(site)) == (None, ["ab", "cd"], [])
 
     async def test_declared_step_counts_as_done(self, site):
-        """`job.changed` lets the job go on despite `check_arguments`, as the timeline shows."""
-        await site.start(_in_batches(site, 2), check_arguments=True)
-        site.deploy(_in_batches(site, 3, "send-0"), check_arguments=True)
+        """`job.changed` lets the job go on, as the timeline shows."""
+        await site.start(_in_batches(site, 2))
+        site.deploy(_in_batches(site, 3, "send-0"))
         assert (await site.go()).state == "succeeded"
         assert await _changes(site) == [("send-0", "excused")]
 
-    async def test_timeline_of_each_job_shows_the_mismatch_by_default(self, site, clock):
-        """Without the option, two jobs go on. The timeline of each shows the mismatch while it
-        waits, and also when only the kept job is left.
+    async def test_timeline_of_each_job_shows_the_unchecked_mismatch(self, site, clock):
+        """With `check_arguments=False`, two jobs go on. The timeline of each shows the mismatch
+        while it waits, and also when only the kept job is left.
         """
         await site.start(_in_batches(site, 2), keep_finished="9999d")
         refs = [site.ref, await site.flow.enqueue()]
         await site.run()
-        await site.redeploy(_in_batches(site, 3), keep_finished="9999d")
+        await site.redeploy(_in_batches(site, 3), keep_finished="9999d", check_arguments=False)
         for site.ref in refs:
             assert await _changes(site) == [("send-0", "undeclared")]
             assert (await site.go()).state == "succeeded"
         await clock.advance(1000 * 86_400)
         await site.store._runtime.session().prune_records(100)
         assert await _changes(site) == [("send-0", "undeclared")]
+
+    async def test_drain_follows_the_option(self, site):
+        """A workflow that needs `check_arguments=False` can be tested with replays."""
+
+        async def body(job):
+            await job.step("stamp", str, site.do(len(site.effects)))
+
+        assert (await site.start(body, replay=True, check_arguments=False)).state == "succeeded"
+
+    @pytest.mark.parametrize(
+        ("call", "problem"),
+        [
+            ((repr, 1), "renamed or replaced, from 'str' to 'repr'; going on"),
+            ((repr, 2), "from 'str' to 'repr', and its arguments differ"),
+            ((Fraction.from_float, 1), "from 'str' to 'Fraction.from_float'; going on"),
+            ((str, 2), "step 'do': its arguments differ from those of an earlier run; going on"),
+        ],
+    )
+    async def test_hold_tells_a_renamed_function_from_other_arguments(self, site, call, problem):
+        """It has both names of the function."""
+        calls = [(str, 1)]
+
+        async def body(job):
+            await job.step("do", *calls[-1])
+            await job.wait_for("go")
+
+        await site.start(body)
+        calls.append(call)
+        assert_held(await site.go(), problem, "job.changed('do')")
+
+    async def test_record_without_the_name_of_its_function_is_compared(self, site, store):
+        """Release 1.0 has stored only one digest of the name and the arguments."""
+        await site.start(_in_batches(site, 2))
+        records = Records(store)
+        stored = await records.get(layout.step(site.ref.id, "send-0", "value"))
+        saved = json.loads(stored.value)
+        del saved["function"]
+        assert saved["call"] == digest("Deployment do 'ab' {}")[:16]
+        assert await records.replace(stored, record(stored.key, saved, 60, site.ref.id))
+        assert_held(await site.redeploy(_in_batches(site, 3)), "or its function was renamed")
+        await site.redeploy(_in_batches(site, 2))
+        assert (await site.go()).state == "succeeded"
 
     async def test_option_is_a_flag_of_workflows(self, store):
         """`check_arguments` must be a bool, and `App.task` does not take it."""
@@ -227,41 +271,24 @@ class TestRangesAndViews:
     @pytest.mark.parametrize("make", LAZY.values(), ids=LAZY)
     async def test_another_one_holds_the_job(self, site, make):
         """The rollback ends the hold."""
-        await site.start(_with_argument(make(2)), check_arguments=True)
-        assert_held(await site.redeploy(_with_argument(make(4)), check_arguments=True), "differ")
-        await site.redeploy(_with_argument(make(2)), check_arguments=True)
+        await site.start(_with_argument(make(2)))
+        assert_held(await site.redeploy(_with_argument(make(4))), "differ")
+        await site.redeploy(_with_argument(make(2)))
         assert (await site.go()).state == "succeeded"
 
     async def test_the_order_of_a_view_does_not_count(self, site):
         """It can come from a set, whose order differs between processes."""
-        await site.start(_with_argument({1: 1, 2: 2}.items()), check_arguments=True)
-        await site.redeploy(_with_argument({2: 2, 1: 1}.items()), check_arguments=True)
+        await site.start(_with_argument({1: 1, 2: 2}.items()))
+        await site.redeploy(_with_argument({2: 2, 1: 1}.items()))
         assert (await site.go()).state == "succeeded"
-
-    async def test_without_the_option_it_only_warns(self, site, caplog):
-        """Even in `parallel`, where release 0.7 lets such a job go on."""
-
-        def flow(users):
-            async def body(job):
-                await job.parallel("all", lambda: job.step("mail", bool, users))
-                await job.wait_for("go")
-
-            return body
-
-        await site.start(flow(range(2)))
-        await site.redeploy(flow(range(4)))
-        assert ((await site.go()).state, "may belong to other" in caplog.text) == (
-            "succeeded",
-            True,
-        )
 
     async def test_a_step_that_release_0_7_has_saved_is_not_held(self, site, store):
         """Both releases store the same `call`, which has only the class of a range."""
-        await site.start(_with_argument(range(2)), check_arguments=True)
+        await site.start(_with_argument(range(2)))
         records = Records(store)
         stored = await records.get(layout.step(site.ref.id, "mail", "value"))
         saved = json.loads(stored.value)
         assert saved.pop("lazy") != saved["call"] == digest("NoneType bool range {}")[:16]
         assert await records.replace(stored, record(stored.key, saved, 60, site.ref.id))
-        await site.redeploy(_with_argument(range(2)), check_arguments=True)
+        await site.redeploy(_with_argument(range(2)))
         assert (await site.go()).state == "succeeded"

@@ -59,7 +59,7 @@ def _deploy(site, how, lines):
                 await job.step(f"pack-{n}", pack, line=each)
         await job.wait_for("go")
 
-    site.deploy(body, check_arguments=True)
+    site.deploy(body)
     task = site.app.task(pack, name="pack")
 
 

@@ -149,16 +149,18 @@ async def test_a_job_can_commit_after_the_step(store, engine, kind, forks):
     """A job goes on with its session after a step, and then sleeps. It dies exactly if the write is
     lost, and a redrive with a commit then repeats the step.
     """
-    app, program = App(store), []
+    app, program, slept = App(store), [], []
 
     async def work():
         with Session(engine) as session:
-            for each in program:
+            # A replay that repeated a write outside steps would be held.
+            for each in [book] * program.count(book) if slept else program:
                 if each is book:
                     session.info["steps"] = session.info.get("steps", "") + "i"
                     await book(session, session.info["steps"])
                 else:
                     each(session) if callable(each) else session.execute(text(each))
+            slept.append(True)
             await current_job().sleep("pause", 60)
 
     @getattr(app, kind)(keep_result="1d")
@@ -166,13 +168,13 @@ async def test_a_job_can_commit_after_the_step(store, engine, kind, forks):
         await (current_job().parallel("all", work) if forks else work())
 
     for case, (actions, rows) in LATER.items():
-        program[:] = actions
+        program[:], slept[:] = actions, ()
         ref = await order.enqueue()
         await settle(app)
         assert booked(engine) == rows, case
         if not rows:
             assert "transaction still open" in (await ref.status()).last_error, case
-            program[:] = book, Session.commit
+            program[:], slept[:] = (book, Session.commit), ()
             await redrive(store, ref)
             await settle(app)
             assert booked(engine) == 1, case

@@ -181,29 +181,20 @@ class DeclinedError(Exception):
 class TestAsyncioBranches(OnEveryEngine):
     """Redrives of a job with failures in several asyncio branches."""
 
-    @pytest.mark.parametrize("how", ["gather", "group", "collect", "later", "wrapped"])
+    @pytest.mark.parametrize("how", ["gather", "group", "collect", "wrapped"])
     async def test_one_redrive_retries_every_failed_branch(self, app, store, shop, how):
-        """Two steps and a child job fail in three concurrent asyncio branches, and the job dies. A
-        single redrive runs all three again, and the job succeeds. The cases vary how the task
-        awaits the branches and re-raises their failure.
+        """Three steps fail in concurrent asyncio branches, and the job dies. A single redrive
+        runs all three again, and the job succeeds. The cases vary how the task awaits the branches
+        and re-raises their failure.
         """
-        shop.broken = dict.fromkeys(("a", "b", "child"), Fail())
-
-        @app.task
-        async def child() -> None:
-            await shop.act("child")
+        shop.broken = dict.fromkeys("abc", Fail())
 
         @app.task(keep_result=60, max_attempts=1)
         async def order() -> None:
-            branches = shop.act("a"), shop.act("b", "a"), current_job().call("c", child.bind())
+            branches = shop.act("a"), shop.act("b", "a"), shop.act("c")
             if how == "collect":
                 for error in filter(None, await asyncio.gather(*branches, return_exceptions=True)):
                     raise error
-            elif how == "later":
-                tasks = list(map(asyncio.create_task, branches))
-                await shop.act("first", after="b")
-                await shop.act("second")
-                await asyncio.gather(*tasks)
             elif how == "wrapped":
                 try:
                     await asyncio.gather(*branches)
@@ -218,9 +209,9 @@ class TestAsyncioBranches(OnEveryEngine):
         await redrive(store, ref)
         await settle(app)
         assert await ref.result() is None
-        assert [shop.effects.count(name) for name in ("a", "b", "child")] == [2, 2, 2]
+        assert [shop.effects.count(name) for name in "abc"] == [2, 2, 2]
 
-    @pytest.mark.parametrize("how", ["gather", "group", "sibling", "race"])
+    @pytest.mark.parametrize("how", ["gather", "group", "race"])
     async def test_redrive_does_not_retry_a_branch_failure_that_was_handled(
         self, app, store, shop, how
     ):
@@ -230,18 +221,10 @@ class TestAsyncioBranches(OnEveryEngine):
         """
         shop.broken = dict.fromkeys(("charge", "notify", "reserve"), Fail())
 
-        async def release():
-            try:
-                await current_job().wait_for("go")
-            except asyncio.CancelledError:
-                await shop.act("notify")
-
         @app.task
         async def order() -> None:
-            if how == "sibling":
-                await together(shop.act("charge"), release())
             with contextlib.suppress(TaskFailed, ExceptionGroup):
-                charge = shop.act("charge", after="reserve" if how != "race" else "notify")
+                charge = shop.act("charge", after="reserve" if how != "race" else "winner")
                 if how == "race":
                     loser = asyncio.create_task(charge)
                     await shop.act("winner")

@@ -38,7 +38,7 @@ async def test_replay_repeats_the_first_run(store, monkeypatch, has_shortcut):
 
     monkeypatch.setattr(SavedSteps, "replay", spy)
 
-    @app.workflow(name="order", max_attempts=1, keep_result=60)
+    @app.workflow(name="order", max_attempts=1, keep_result=60, check_arguments=False)
     async def order() -> None:
         job = current_job()
         values = [await job.step("price", _price, amount="1.10")]

@@ -259,7 +259,6 @@ async def test_step_that_leaves_a_write_uncommitted_fails_the_job(
                 )
             held["tx"] = tx = tx.connection.driver_connection if kind == "driver" else tx
             await current_job().step("book", write, tx if kind in {"driver", "store"} else None)
-            await current_job().sleep("pause", 5)
 
     ref = await order.enqueue()
     await settle(app)

@@ -1,4 +1,4 @@
-"""The warning about a database write that every replay of a workflow repeats."""
+"""A job is held before its replay repeats a database write outside steps."""
 
 import asyncio
 import contextlib
@@ -10,8 +10,8 @@ from join_clients import connect
 from sqlalchemy import create_engine, orm, text
 
 from alkstore_core.worker import App, WorkflowHeld, current_job
-from alkstore_core.worker._tasks.workflows.strict import workflow, writes
-from alkstore_mem.testing import drain, eager
+from alkstore_core.worker._tasks.workflows.strict import writes
+from alkstore_mem.testing import drain
 from alkstore_sqlite import prepare_engine
 
 pytestmark = pytest.mark.drivers
@@ -35,17 +35,16 @@ def engine(app, path):
     engine.dispose()
 
 
-@pytest.fixture
-def warned(caplog, monkeypatch):
-    """A function that returns the statement of each warning so far."""
-    monkeypatch.setattr(writes, "_warned", set())
-    return lambda: [each.statement for each in caplog.records if "outside a step" in each.message]
-
-
 def execute(engine, sql=INSERT):
     """Commit one statement."""
     with engine.begin() as tx:
         tx.execute(text(sql))
+
+
+def rows(engine):
+    """Return the number of rows in the ledger."""
+    with engine.connect() as connection:
+        return connection.scalar(text("SELECT count(*) FROM ledger"))
 
 
 async def run(app, function, **options):
@@ -54,25 +53,40 @@ async def run(app, function, **options):
     await drain(app, advance=True)
 
 
-async def test_each_write_warns_once_without_its_values(app, engine, warned):
-    """Writes repeat over replays, jobs and workers. Each warns once for each task."""
+async def test_a_replay_is_held_before_it_repeats_a_write(app, engine):
+    """The first write passes. The reason has the verb and the table, but no value."""
 
     def order() -> None:
-        execute(engine, f"/* book */ INSERT OR IGNORE\n INTO ledger VALUES('{current_job().id}')")
-        current_job().step_sync("pay", int)
-        execute(engine, "WITH old AS (SELECT 1) DELETE FROM ledger WHERE cents = 7")
+        execute(engine, "/* book */ INSERT OR IGNORE\n INTO ledger VALUES ('secret')")
+        current_job().sleep_sync("wait", 60)
 
-    first = app.workflow(name="first")(order)
-    await first.enqueue()
-    await app.run(burst=True, signals=False)
-    assert warned() == ["DELETE FROM ledger", "INSERT OR IGNORE INTO ledger"]
-    await first.enqueue()
-    await run(app, order, name="second")
-    assert len(warned()) == 4
+    with pytest.raises(WorkflowHeld, match="repeat INSERT OR IGNORE INTO ledger, ") as held:
+        await run(app, order)
+    assert (rows(engine), "secret" in str(held.value)) == (1, False)
 
 
-async def test_an_orm_flush_in_a_branch_warns_in_eager_mode(app, engine, warned):
-    """A branch of an async workflow adds an object in a blocking session, which warns."""
+async def test_the_advice_of_the_hold_books_one_row(sqlite_store, engine):
+    """The deploy moves the write into a transaction, which the held job skips."""
+
+    def order() -> None:
+        execute(engine)
+        current_job().sleep_sync("wait", 60)
+
+    def corrected() -> None:
+        if (job := current_job()).id != ref.id:
+            job.transaction_sync("book", engine.begin, lambda tx: tx.execute(text(INSERT)).close())
+        job.sleep_sync("wait", 60)
+
+    old, new = App(sqlite_store), App(sqlite_store)
+    ref = await old.workflow(order, name="order", keep_result=60).enqueue()
+    await drain(old, advance=True, collect_errors=True)
+    new.workflow(corrected, name="order", keep_result=60)
+    await drain(new, advance=True)
+    assert ((await ref.status()).state, rows(engine)) == ("succeeded", 1)
+
+
+async def test_an_orm_flush_in_a_branch_is_not_repeated(app, engine):
+    """A branch of an async workflow adds an object in a blocking session."""
 
     class Entry(orm.declarative_base()):
         __tablename__ = "ledger"
@@ -83,17 +97,16 @@ async def test_an_orm_flush_in_a_branch_warns_in_eager_mode(app, engine, warned)
             session.add(Entry())
         await current_job().step("pay", int)
 
-    @app.workflow
     async def order() -> None:
         await current_job().map("items", branch, [1, 2])
 
-    with eager(app):
-        await order.enqueue()
-    assert warned() == ["INSERT INTO ledger"]
+    with pytest.raises(WorkflowHeld, match="INSERT INTO ledger"):
+        await run(app, order)
+    assert rows(engine) == 2
 
 
-async def test_correct_code_does_not_warn(sqlite_store, engine, warned):
-    """Reads do not warn, nor do writes in checkpoints, hooks, middlewares and plain tasks."""
+async def test_correct_code_is_not_held(sqlite_store, engine):
+    """Reads pass, as do writes in checkpoints, hooks, middlewares and plain tasks."""
 
     @contextlib.contextmanager
     def hook(*_):
@@ -127,40 +140,25 @@ async def test_correct_code_does_not_warn(sqlite_store, engine, warned):
     await plain.enqueue()
     await run(app, order)
     await run(app, threaded)
-    assert warned() == []
 
 
-async def test_a_log_handler_may_write(app, engine, warned, monkeypatch):
-    """A workflow logs outside a step, and a handler stores the line. That does not warn."""
+async def test_a_log_handler_may_write(app, engine, monkeypatch):
+    """A workflow logs outside a step, and a handler stores the line in each run."""
     log, handler = logging.getLogger("shop"), logging.Handler()
     handler.emit = lambda _: execute(engine)
     monkeypatch.setattr(log, "handlers", [handler])
 
     def order() -> None:
         log.error("no stock")
-        execute(engine, "DELETE FROM ledger")
+        current_job().sleep_sync("wait", 60)
 
     await run(app, order)
-    assert warned() == ["DELETE FROM ledger"]
-
-
-async def test_warnings_are_bounded(app, engine, warned, monkeypatch):
-    """A workflow makes more kinds of writes than a process remembers. The rest do not warn."""
-    monkeypatch.setattr(writes, "_MAX_WARNINGS", 1)
-
-    def order() -> None:
-        execute(engine)
-        execute(engine, "DELETE FROM ledger")
-
-    await run(app, order)
-    assert len(warned()) == len(writes._warned) == 1
+    assert rows(engine) > 1
 
 
 @pytest.mark.parametrize("has_adapter", [True, False])
-async def test_once_excuses_only_its_own_write(
-    app, sqlite_store, engine, warned, monkeypatch, has_adapter
-):
-    """Only the write that `once` does not guard warns, even if its marker uses SQLAlchemy."""
+async def test_once_excuses_only_its_own_write(app, sqlite_store, engine, monkeypatch, has_adapter):
+    """The job is held at the write that `once` does not guard, even if `once` uses SQLAlchemy."""
     if not has_adapter:
         monkeypatch.setattr(type(sqlite_store._runtime.engine), "adapt_connection", lambda *_: None)
 
@@ -171,8 +169,8 @@ async def test_once_excuses_only_its_own_write(
         execute(engine, "UPDATE ledger SET cents = cents + 1")
         current_job().sleep_sync("wait", 60)
 
-    await run(app, order)
-    assert warned() == ["UPDATE ledger"]
+    with pytest.raises(WorkflowHeld, match="repeat UPDATE ledger"):
+        await run(app, order)
 
 
 async def test_an_awaited_write_still_holds_the_job(app, engine, path):
@@ -187,8 +185,8 @@ async def test_an_awaited_write_still_holds_the_job(app, engine, path):
 
 
 @pytest.mark.parametrize("is_open", [True, False])
-async def test_django_writes_warn(app, engine, path, warned, monkeypatch, is_open):
-    """A write outside steps warns, whether Django connects before the function or in it."""
+async def test_a_write_through_django_is_not_repeated(app, engine, path, monkeypatch, is_open):
+    """Django may connect before the function or in it."""
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     async with connect("django-sqlite3", path):
         connection = django.db.connections["default"]
@@ -203,23 +201,20 @@ async def test_django_writes_warn(app, engine, path, warned, monkeypatch, is_ope
         async def order() -> None:
             await current_job().step("clear", write, "DELETE FROM ledger")
             await write(INSERT)
+            await current_job().sleep("wait", 60)
 
-        with contextlib.closing(used):
+        with contextlib.closing(used), pytest.raises(WorkflowHeld, match="INSERT INTO ledger"):
             await run(app, order)
-    assert warned() == ["INSERT INTO ledger"]
+    assert rows(engine) == 1
     assert len(used.execute_wrappers) == 1
 
 
-@pytest.mark.parametrize(
-    ("module", "name"), [(workflow, "write_in"), (writes, "_watch_django"), (writes, "_log")]
-)
-async def test_a_fault_in_the_check_changes_nothing(app, engine, warned, monkeypatch, module, name):
-    """The check raises. The statement and the job still succeed."""
-    monkeypatch.setattr(module, name, None)
+async def test_a_fault_in_the_check_changes_nothing(app, engine, monkeypatch):
+    """Setting the check up raises. The statement and the job still succeed."""
+    monkeypatch.setattr(writes, "_watch_django", None)
 
     def order() -> None:
         execute(engine)
 
     await run(app, order)
-    with engine.connect() as connection:
-        assert connection.scalar(text("SELECT count(*) FROM ledger")) == 1
+    assert rows(engine) == 1

@@ -12,6 +12,7 @@ from zoneinfo import ZoneInfo
 import attrs
 import pydantic
 import pytest
+from deployment_rig import assert_held
 from flow_rig import on_memory
 
 from alkstore_core._codec.zones import describe_zones, restore_zones
@@ -164,8 +165,7 @@ async def test_zones_that_do_not_fit_do_not_fail_the_job(site, how, monkeypatch)
 
 @on_memory
 @both_ways
-@pytest.mark.parametrize("converts", [False, True])
-async def test_a_constructor_that_needs_the_zone_gets_a_warning(site, caplog, how, converts):
+async def test_a_constructor_that_needs_the_zone_holds_the_job(site, how):
     """The remedy gives nine o'clock, and an attribute that is new each time does not count."""
 
     @dataclasses.dataclass
@@ -176,9 +176,17 @@ async def test_a_constructor_that_needs_the_zone_gets_a_warning(site, caplog, ho
             at = self.at.astimezone(BERLIN) if converts else self.at
             self.token, self.due = uuid.uuid4(), reminder(at).astimezone(UTC)
 
-    value, _ = await received(site, how, InUtc, {})
-    assert (value.due.astimezone(BERLIN).hour == 9) == converts
-    assert ("sees only the offset" in caplog.text) != converts
+    async def body(job):
+        value = await (job.wait_for if how == "signal" else job.receive)("in", InUtc)
+        return value.due.astimezone(BERLIN).hour
+
+    converts = False
+    await site.start(body)
+    assert await getattr(site.ref, how)("in", {})
+    assert_held(await site.run(), "'due' would change", "sees only the offset")
+    converts = True
+    await site.redeploy(body)
+    assert await site.result() == 9
 
 
 @on_memory

@@ -2,13 +2,15 @@
 
 import dataclasses
 import itertools
+import threading
 import uuid
 from collections.abc import Iterable
 from decimal import Decimal
-from typing import Annotated
+from typing import Annotated, Any
 
 import pydantic
 import pytest
+from deployment_rig import assert_held
 from flow_rig import engine_independent, on_memory
 
 from alkstore_core._job_records import layout
@@ -116,11 +118,12 @@ class UpsertModel(pydantic.BaseModel):
 @on_memory
 @pytest.mark.parametrize("kind", [Upsert, UpsertModel])
 @pytest.mark.parametrize("sent", [{}, {"id": None}])
-async def test_a_class_that_notes_a_missing_field_still_sees_it(site, caplog, kind, sent):
-    """Its default is reported instead of saved."""
-    await twice(site, noting(site, list[kind], lambda each: bool(each[0]._is_new)), [sent])
-    assert site.effects == [True, True]
-    assert "that would change $.0._is_new" in caplog.text
+async def test_a_class_that_notes_a_missing_field_holds_the_job(site, kind, sent):
+    """Saving its id would change what it notes, and otherwise each replay would get another id."""
+    await site.start(noting(site, list[kind], str))
+    assert await site.ref.signal("pay", [sent])
+    assert_held(await site.run(), "that would change $.0._is_new")
+    assert site.effects == []
 
 
 @on_memory
@@ -186,15 +189,41 @@ async def test_a_corrected_signal_gets_its_own_defaults(site, store):
 
 
 @on_memory
-async def test_a_default_that_cannot_be_saved_is_reported(site, caplog):
-    """The model cannot read its own output, so the signal is used as it was sent."""
+@pytest.mark.parametrize("how", ["signal", "send"])
+async def test_a_default_that_cannot_be_saved_holds_the_job_until_a_deploy(site, how):
+    """The model cannot read its own output. Without the factory, the value is used as sent."""
 
-    class Login(Payment):
+    class Constant(pydantic.BaseModel):
         secret: pydantic.SecretStr
 
-    note = lambda each: each.secret.get_secret_value()  # noqa: E731
-    await twice(site, noting(site, Login, note), {"cents": 1, "secret": "s"})
-    assert (site.effects, "another value in every replay" in caplog.text) == (["s", "s"], True)
+    class Login(Payment, Constant):
+        pass
+
+    def flow(kind):
+        async def body(job):
+            value = await (job.wait_for if how == "signal" else job.receive)("pay", kind)
+            return site.do(value.secret.get_secret_value())
+
+        return body
+
+    await site.start(flow(Login))
+    assert await getattr(site.ref, how)("pay", {"cents": 1, "secret": "s"})
+    assert_held(await site.run(), "another value in every replay", "constant defaults")
+    await site.redeploy(flow(Constant))
+    assert [await site.result()] == site.effects == ["s"]
+
+
+@on_memory
+async def test_a_default_that_is_not_data_does_not_hold_the_job(site):
+    """A lock cannot be saved, and differs from every other."""
+
+    @dataclasses.dataclass
+    class Order:
+        cents: int
+        lock: Any = dataclasses.field(default_factory=threading.Lock)
+
+    await twice(site, noting(site, Order, lambda each: each.cents), {"cents": 1})
+    assert site.effects == [1, 1]
 
 
 @on_memory
@@ -266,7 +295,7 @@ async def test_a_value_that_cannot_be_completed_arrives_as_it_was_sent(site, mon
     """Trying to save it neither uses it up nor fails the job."""
     container = Iterable if kind == "iterator" else list
 
-    class Rows(Payment):
+    class Rows(pydantic.BaseModel):
         rows: container[int]
         note: str = "x" * 20_000
 
@@ -282,29 +311,35 @@ async def test_a_value_that_cannot_be_completed_arrives_as_it_was_sent(site, mon
 
     monkeypatch.setattr(layout, "MAX_JOB_BYTES", 20_000)
     body = noting(site, Array if kind == "array" else Rows, lambda each: list(each.rows))
-    await twice(site, body, {"rows": [1, 2]} | ({} if kind == "array" else {"cents": 1}))
+    await twice(site, body, {"rows": [1, 2]})
     assert site.effects == [[1, 2]] * 2
 
 
 @on_memory
 @pytest.mark.parametrize("is_for_this_signal", [True, False])
-async def test_the_first_delivery_to_store_them_decides(site, store, is_for_this_signal):
+async def test_the_first_delivery_to_store_them_decides(
+    site, store, monkeypatch, is_for_this_signal
+):
     """Another delivery stores an id during this run. One for a replaced signal does not count."""
     records, other = Records(store), uuid.uuid4()
     key = lambda part: layout.step(site.ref.id, "pay", part)  # noqa: E731
 
-    async def body(job):
-        payment = await job.wait_for("pay", Payment)
-        if not await records.get(key("completed")):
+    async def overtaken(point, store_defaults=Checkpoint.store_defaults):
+        if key("completed") in point.workflow.deferred and not await records.get(key("completed")):
             of = (await records.get(key("signal"))).version if is_for_this_signal else "older"
             value = {"name": "pay", "kind": "wait_for", "of": of}
             value["value"] = {"cents": 2, "id": str(other)}
             assert await records.replace(None, record(key("completed"), value, 60, site.ref.id))
+        await store_defaults(point)
+
+    async def body(job):
+        payment = await job.wait_for("pay", Payment)
         await job.step("charge", site.do, payment.id)
         await job.wait_for("go")
         site.do(payment.id)
 
-    await twice(site, body, {"cents": 2}, "task")
+    monkeypatch.setattr(Checkpoint, "store_defaults", overtaken)
+    await twice(site, body, {"cents": 2})
     assert (site.effects[1], other in site.effects) == (site.effects[0], is_for_this_signal)
 
 

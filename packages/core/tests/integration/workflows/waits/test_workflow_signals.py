@@ -24,7 +24,7 @@ from alkstore_core import CodecError, InvalidArgument
 from alkstore_core._job_records import layout
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker import Fail, current_job
+from alkstore_core.worker import Fail, WorkflowHeld, current_job
 from alkstore_core.worker._tasks.workflows import watcher
 from alkstore_mem.testing import drain
 
@@ -114,15 +114,14 @@ class TestDelivery(OnEveryEngine):
 
     @pytest.mark.parametrize("url", ["postgres"], indirect=True)
     @pytest.mark.parametrize("signal", [None, "stop"])
-    @pytest.mark.parametrize("limit", [0, "2001-01-01T00:00Z"])
-    async def test_signal_that_commits_after_the_check_is_heard(self, app, store, signal, limit):
+    async def test_signal_that_commits_after_the_check_is_heard(self, app, store, signal):
         """A signal is accepted in an open transaction, and the job then checks for it with no time
         left. Once that transaction commits, the job gets the value, in its replays too.
         """
 
         @app.workflow(keep_result=60)
         async def export() -> int:
-            return await current_job().wait_for("stop", int, timeout=limit, signal=signal)
+            return await current_job().wait_for("stop", int, timeout=0, signal=signal)
 
         ref = await export.enqueue()
         async with store.transaction() as tx:
@@ -138,13 +137,16 @@ class TestDelivery(OnEveryEngine):
         """
         parking, proceed = asyncio.Event(), asyncio.Event()
 
-        @app.task(keep_result=60)
-        async def order() -> int:
+        async def delay(_job, call_next):
             try:
-                return await current_job().wait_for("go", int)
+                return await call_next()
             finally:
                 parking.set()
                 await proceed.wait()
+
+        @app.task(keep_result=60, middlewares=[delay])
+        async def order() -> int:
+            return await current_job().wait_for("go", int)
 
         async def noticed():
             return not any(key.startswith("flow/") for key in await leftovers(store))
@@ -236,9 +238,7 @@ class TestDelivery(OnEveryEngine):
 
     @on_memory
     async def test_each_signal_resumes_its_own_branch(self, app):
-        """When twelve asyncio branches wait for different signals, each signal resumes only its own
-        branch.
-        """
+        """When twelve branches wait for different signals, each resumes only its own branch."""
         calls = []
 
         async def branch(job, number):
@@ -246,7 +246,9 @@ class TestDelivery(OnEveryEngine):
 
         @app.task(keep_result=60)
         async def order() -> None:
-            await asyncio.gather(*(branch(current_job(), n) for n in range(12)))
+            await current_job().map(
+                "all", lambda n: branch(current_job(), n), range(12), concurrency=12
+            )
 
         ref, numbers = await order.enqueue(), [5, 11, 0, 10, 1, 2, 9, 3, 8, 4, 7, 6]
         await drain(app)
@@ -262,8 +264,8 @@ class TestInvalidSignals(OnMemory):
 
     async def test_redrive_waits_again_after_a_timeout_or_bad_value(self, app, store):
         """A job waits for a signal with an integer value, and dies when the wait times out. After a
-        redrive it waits again, is sent a string, and dies again. After a second redrive it is sent
-        an integer, and succeeds.
+        redrive it waits again, is sent a string, and is held. It is then sent an integer, and
+        succeeds.
         """
 
         @app.task(keep_result=60)
@@ -275,8 +277,7 @@ class TestInvalidSignals(OnMemory):
         await redrive(store, ref)
         await drain(app, advance=4)
         assert await ref.signal("count", "many")
-        assert [type(error) for error in await settle(app)] == [CodecError]
-        await redrive(store, ref)
+        assert [type(error) for error in await settle(app)] == [WorkflowHeld]
         assert await ref.signal("count", 3)
         await drain(app)
         assert await ref.result() == 3
@@ -370,12 +371,9 @@ class TestTimeoutsAndFailures(OnEveryEngine):
         assert await ref.result() == [0, 1, 2]
 
     @on_memory
-    async def test_signal_with_an_invalid_value_can_be_sent_again_after_a_redrive(
-        self, app, store, clock
-    ):
-        """A job waits for an integer, receives a signal with a string, and dies with `CodecError`.
-        After a redrive, that signal can be sent again. This works twice in a row, and the job
-        finishes once an integer is sent.
+    async def test_signal_with_an_invalid_value_can_be_sent_again(self, app):
+        """A job waits for an integer, receives a signal with a string, and is held. That signal can
+        be sent again. This works twice in a row, and the job finishes once an integer is sent.
         """
 
         @app.task(keep_result=600)
@@ -387,9 +385,7 @@ class TestTimeoutsAndFailures(OnEveryEngine):
         for value in ("many", "more"):
             await drain(app)
             assert await ref.signal("b", value)
-            assert [type(error) for error in await settle(app)] == [CodecError]
-            await clock.advance(61)
-            await redrive(store, ref)
+            assert [type(error) for error in await settle(app)] == [WorkflowHeld]
         assert [await ref.signal(name, 2) for name in "ab"] == [False, True]
         await drain(app)
         assert await ref.result() == [1, 2]

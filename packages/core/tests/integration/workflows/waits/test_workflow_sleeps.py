@@ -1,6 +1,5 @@
 """`job.sleep` resumes a workflow on time."""
 
-import asyncio
 import time
 from datetime import UTC, datetime, timedelta
 
@@ -40,7 +39,7 @@ class TestSleeps(OnEveryEngine):
         assert await ref.result() == [end for _, end in sleeps]
 
     async def test_concurrent_sleeps_each_end_on_time(self, app, clock):
-        """When twelve asyncio branches sleep for different times, each wakes on time, although the
+        """When twelve branches sleep for different times, each wakes on time, although the
         job is replayed whenever another wakes.
         """
         start, lengths = clock.now(), [7, 2, 11, 10, 1, 12, 3, 9, 4, 8, 5, 6]
@@ -51,7 +50,8 @@ class TestSleeps(OnEveryEngine):
 
         @app.task(keep_result=600)
         async def order() -> list[int]:
-            return await asyncio.gather(*(branch(current_job(), each) for each in lengths))
+            job = current_job()
+            return await job.map("all", lambda each: branch(job, each), lengths, concurrency=12)
 
         ref = await order.enqueue()
         await drain(app, advance=True)

@@ -154,7 +154,7 @@ class TestPendingCheckpoints(OnMemory):
         assert calls == [1]
 
     async def test_running_step_is_saved_before_the_job_suspends(self, app, clock):
-        """A task uses `asyncio.gather` to run a slow step alongside two `job.sleep` calls. The
+        """A task uses `job.parallel` to run a slow step alongside two `job.sleep` calls. The
         sleeps suspend the job only after the step has finished and been saved, so the step does not
         run again when the job resumes.
         """
@@ -168,7 +168,12 @@ class TestPendingCheckpoints(OnMemory):
         @app.task(keep_result=60)
         async def order() -> None:
             job = current_job()
-            await asyncio.gather(job.step("slow", slow), job.sleep("a", 9), job.sleep("b", 5))
+            await job.parallel(
+                "all",
+                lambda: job.step("slow", slow),
+                lambda: job.sleep("a", 9),
+                lambda: job.sleep("b", 5),
+            )
 
         start, ref = clock.now(), await order.enqueue()
         await drain(app, advance=True)

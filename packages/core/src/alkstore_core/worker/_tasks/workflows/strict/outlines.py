@@ -7,22 +7,12 @@ does not count as a difference, but a changed default does.
 
 from __future__ import annotations
 
-import dataclasses
-import functools
 from collections import defaultdict
 from numbers import Number
 from typing import Any, Final
 
-import attrs
-
-from alkstore_core._codec.fields import (
-    SCALARS,
-    has_fields,
-    is_model,
-    is_pydantic_dataclass,
-    pydantic_fields,
-    state_of,
-)
+from alkstore_core._codec.defaults import CONTAINERS, UNKNOWN, defaults_of
+from alkstore_core._codec.fields import SCALARS, has_fields, state_of
 from alkstore_core._state.keys import digest
 from alkstore_core.tasks._definition.comparing import is_encodable, text_of
 
@@ -31,9 +21,6 @@ MAX_FIELDS: Final = 150
 
 _LENGTH: Final = 16
 _FIELD_LENGTH: Final = 5
-_CONTAINERS: Final = (list, tuple, dict, set, frozenset)
-_UNKNOWN: Final = object()
-"""Stands for a default whose factory is not called, as it may have an effect or vary."""
 
 
 def outline_of(call: object) -> str | None:
@@ -71,7 +58,7 @@ def differs_only_in_fields(saved: str, given: str | None) -> bool:
 def _has_records(value: Any) -> bool:
     """Return whether a value contains a class with fields, without the cost of describing it."""
     kind: Any = type(value)
-    if not issubclass(kind, _CONTAINERS):
+    if not issubclass(kind, CONTAINERS):
         return has_fields(kind)
     items = value.values() if issubclass(kind, dict) else value
     return any(_has_records(item) for item in items if type(item) not in SCALARS)
@@ -101,11 +88,11 @@ class _Writer:
         return text_of(value)
 
     def _record(self, record: object, kind: type, path: str) -> str:
-        defaults, given = _defaults(kind), []
+        defaults, given = defaults_of(kind), []
         for name, value in sorted(state_of(record).items()):
             inner = f"{path}/{kind.__name__}.{name}"
             text = self.text(value, inner)
-            if defaults.get(name) is _UNKNOWN:
+            if defaults.get(name) is UNKNOWN:
                 self.unknown.add(inner)
             if inner in self.unknown or (name in defaults and _is_equal(value, defaults[name])):
                 self.optional[inner].append(text)
@@ -119,33 +106,3 @@ def _is_equal(value: object, default: object) -> bool:
     # Decoding turns the default of `price: float = 0` into 0.0.
     are_numbers = isinstance(default, Number) and isinstance(value, Number)
     return (are_numbers and value == default) or text_of(value) == text_of(default)
-
-
-@functools.lru_cache(maxsize=256)
-def _defaults(kind: Any) -> dict[str, Any]:
-    """Return the default of each optional field."""
-    fields: list[tuple[str, Any, Any]]
-    if is_model(kind) or is_pydantic_dataclass(kind):
-        named = pydantic_fields(kind).items()
-        fields = [(name, f.default, f.default_factory) for name, f in named if not f.is_required()]
-    elif attrs.has(kind):
-        factory: Any = attrs.Factory  # Its stub declares a function.
-        fields = [
-            (f.name, f.default, f.default.factory if isinstance(f.default, factory) else None)
-            for f in attrs.fields(kind)
-            if f.default is not attrs.NOTHING
-        ]
-    else:
-        missing = dataclasses.MISSING
-        fields = [
-            (f.name, f.default, None if f.default_factory is missing else f.default_factory)
-            for f in dataclasses.fields(kind)
-            if not (f.default is missing and f.default_factory is missing)
-        ]
-    return {name: _default(default, factory) for name, default, factory in fields}
-
-
-def _default(constant: object, factory: Any) -> object:
-    if factory is None:
-        return constant
-    return factory() if factory in _CONTAINERS else _UNKNOWN

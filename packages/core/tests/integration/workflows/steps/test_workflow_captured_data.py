@@ -1,0 +1,291 @@
+"""The data that a step captures is compared, and a replay must not forget a change in place."""
+
+import asyncio
+import contextlib
+import dataclasses
+import functools
+import itertools
+import json
+import threading
+
+import pytest
+from deployment_rig import assert_held
+from flow_rig import on_memory
+
+from alkstore_core._job_records import layout
+from alkstore_core._store.records import Records, record
+from alkstore_core.worker import App, Fail, TaskFailed, current_job
+from alkstore_core.worker._tasks.workflows.strict import captured
+from alkstore_mem.testing import drain
+
+pytestmark = on_memory
+
+
+@dataclasses.dataclass
+class Order:
+    """Data that a step can change."""
+
+    total: int = 100
+
+    async def pay(self, job):
+        """Count the runs, and capture `self` in a step."""
+        self.total += 1
+        await job.step("pay", lambda: bool(self))
+
+
+def discount(order):
+    """Change an order in place."""
+    order.total -= 20
+
+
+def counted(function):
+    """Decorate a function with a wrapper that has a counter of its own."""
+    calls = []
+
+    @functools.wraps(function)
+    def wrapper():
+        calls.append(1)
+        return function()
+
+    return wrapper
+
+
+def _via_helper(batch):
+    def send():
+        return len(batch)
+
+    return send
+
+
+FORMS = {
+    "variable": lambda batch: [lambda: len(batch)],
+    "default": lambda batch: [lambda batch=batch: len(batch)],
+    "keyword default": lambda batch: [lambda *, batch=batch: len(batch)],
+    "decorated": lambda batch: [counted(lambda: len(batch))],
+    "argument": lambda batch: [asyncio.to_thread, lambda: len(batch)],
+    "inner lambda": lambda batch: [(lambda inner: lambda: inner() + 0)(lambda: len(batch))],  # noqa: PLC3002
+}
+
+
+def mailing(make, form="variable", *changed):
+    """Return a workflow whose step captures `make()`."""
+
+    async def body(job):
+        job.changed(*changed)
+        await job.step("send", *FORMS[form](make()))
+        await job.wait_for("go")
+
+    return body
+
+
+@pytest.mark.parametrize("form", FORMS)
+async def test_other_captured_data_holds_the_job_until_a_rollback(site, form):
+    """The reason names the variable."""
+    await site.start(mailing(lambda: [1, 2], form))
+    assert_held(await site.redeploy(mailing(lambda: [1, 2, 3], form)), "captures 'batch'")
+    await site.redeploy(mailing(lambda: [1, 2], form))
+    assert (await site.go()).state == "succeeded"
+
+
+async def test_another_range_holds_the_job(site):
+    """The digest of an argument has only its class."""
+    await site.start(mailing(lambda: range(2)))
+    assert_held(await site.redeploy(mailing(lambda: range(4))), "captures 'batch'")
+
+
+@pytest.mark.parametrize(("changed", "checks"), [(["send"], True), ([], False)])
+async def test_a_declaration_or_the_option_allows_other_data(site, changed, checks):
+    """The step then counts as done."""
+    await site.start(mailing(lambda: [1]))
+    site.deploy(mailing(lambda: [2], "variable", *changed), check_arguments=checks)
+    assert (await site.go()).state == "succeeded"
+
+
+async def test_a_function_inside_the_workflow_is_compared_and_watched(store):
+    """One assigns a variable that had no value, and the other captures a changing one."""
+    app, ticks = App(store), itertools.count()
+
+    @app.workflow
+    async def assigns() -> None:
+        def load():
+            nonlocal total
+            total = 5
+
+        total: int
+        await current_job().step("load", load)
+
+    @app.workflow
+    async def captures() -> None:
+        def show():
+            return tick
+
+        tick = next(ticks)
+        await current_job().step("show", show)
+
+    await assigns.enqueue()
+    await captures.enqueue()
+    errors = " ".join(str(each.error) for each in await drain(app, collect_errors=True))
+    assert "the variable 'total' changed" in errors
+    assert "captures 'tick'" in errors
+
+
+async def test_an_added_field_is_no_difference(site):
+    """It has its default. Another value in an old field still holds the job."""
+    later = dataclasses.make_dataclass("Order", [("total", int, 100), ("note", str, "")])
+    await site.start(mailing(lambda: [Order(5)]))
+    assert_held(await site.redeploy(mailing(lambda: [later(6)])), "captures 'batch'")
+    await site.redeploy(mailing(lambda: [later(5)]))
+    assert (await site.go()).state == "succeeded"
+
+
+async def test_a_step_that_release_1_0_has_saved_is_not_compared(site, store):
+    """Its record does not describe what it has captured."""
+    await site.start(mailing(lambda: [1]))
+    records = Records(store)
+    stored = await records.get(layout.step(site.ref.id, "send", "value"))
+    saved = json.loads(stored.value)
+    del saved["captured"]
+    assert await records.replace(stored, record(stored.key, saved, 60, site.ref.id))
+    site.deploy(mailing(lambda: [2]))
+    assert (await site.go()).state == "succeeded"
+
+
+async def test_healthy_closures_are_not_held(site):
+    """They use loop variables, an accumulator, clients, and state that outlives the run."""
+    runs, cache, order = 0, {}, Order()
+
+    async def body(job):
+        nonlocal runs
+        runs += 1
+        cache[runs], alias, total, seen = runs, cache, 0, []
+        lock, client = threading.Lock(), None
+
+        for n in range(3):
+            total += await job.step(f"add-{n}", lambda: n + total + len(seen))  # noqa: B023
+            seen.append(total)
+        await job.step("outer", lambda: runs + len(cache) + len(alias))
+        await job.step("opaque", lambda: lock.locked() or bool(job))
+        await job.step("factory", _via_helper([runs]))
+        await job.step("unset", lambda: client or runs)
+        await order.pay(job)
+        return seen
+
+    await site.start(body, replay=True)
+    assert await site.result() == [0, 2, 8]
+
+
+async def test_a_client_that_a_step_creates_is_no_change(store):
+    """The variable had no data before the step, and has none after it."""
+    app = App(store)
+
+    @app.workflow(keep_result=60)
+    async def flow() -> None:
+        def connect():
+            nonlocal client
+            client = client or threading.Lock()
+
+        client = None
+        await current_job().step("connect", connect)
+
+    ref = await flow.enqueue()
+    await drain(app)
+    assert (await ref.status()).state == "succeeded"
+
+
+async def test_a_variable_that_keeps_the_change_is_not_compared(site):
+    """The list belongs to the test, although the workflow reaches it through an object."""
+
+    async def body(job):
+        effects = site.effects
+        await job.step("note", lambda: effects.append(1))
+
+    assert ((await site.start(body, replay=True)).state, site.effects) == ("succeeded", [1])
+
+
+def _fail(order):
+    discount(order)
+    raise Fail
+
+
+CHANGES = {
+    "argument 1": lambda job, order: job.step("cut", discount, order),
+    "keyword arguments": lambda job, order: job.step("cut", discount, order=order),
+    "variable 'order'": lambda job, order: job.step("cut", lambda: discount(order)),
+    "step 'cut': its argument": lambda job, order: job.step("cut", _fail, order),
+    "step 'all/0/cut'": lambda job, order: job.map(
+        "all", lambda each: job.step("cut", discount, each), [order, Order()]
+    ),
+}
+
+
+def checkout(site, change, *, is_corrected=False):
+    """Return a workflow that charges an order which a step has changed."""
+
+    async def body(job):
+        order = Order()
+        job.changed(*["cut"] * is_corrected)
+        with contextlib.suppress(TaskFailed):
+            await CHANGES[change](job, order)
+        order.total = 80 if is_corrected else order.total
+        await job.wait_for("go")
+        await job.step("charge", site.do, order.total)
+
+    return body
+
+
+@pytest.mark.parametrize("change", CHANGES)
+async def test_a_replay_without_the_change_is_held(site, change):
+    """The first run has the change, so it goes on."""
+    assert (await site.start(checkout(site, change))).last_error is None
+    assert_held(await site.go(), change, "changed during the call")
+    assert site.effects == []
+
+
+async def test_the_advice_for_a_change_gives_the_right_charge(site):
+    """The workflow makes the change itself, and declares the step."""
+    await site.start(checkout(site, "argument 1"))
+    await site.go()
+    await site.redeploy(checkout(site, "argument 1", is_corrected=True))
+    assert (await site.result(), site.effects) == (None, [80])
+
+
+async def test_a_change_by_another_branch_is_not_held(site):
+    """Branches add to a list while the steps that were given it are running."""
+
+    async def slow(_seen, turns):
+        for _ in range(turns):
+            await asyncio.sleep(0)
+
+    async def body(job):
+        seen = []
+
+        async def branch(turns):
+            seen.append("start")
+            await job.step("given", slow, seen, turns)
+            seen.append(turns)
+            await job.step("captured", lambda: slow(seen, turns))
+
+        await job.map("all", branch, [300, 1, 100])
+        await job.wait_for("go")
+
+    await site.start(body, replay=True)
+    assert (await site.go()).state == "succeeded"
+
+
+async def test_a_large_list_is_not_described_for_each_of_its_items(site, monkeypatch):
+    """Its budget lasts for three steps, each of which describes it before and after the call."""
+    sizes, text_of = [], captured.text_of
+
+    def counting(value):
+        sizes.append(len(text := text_of(value)))
+        return text
+
+    async def body(job):
+        users = list(range(1000, 2000))
+        for n in range(10):
+            await job.step(f"mail-{n}", lambda n=n: users[n])
+
+    monkeypatch.setattr(captured, "text_of", counting)
+    monkeypatch.setattr(captured, "BUDGET", 15_000)
+    await site.start(body)
+    assert sum(size > 1000 for size in sizes) == 6
