@@ -21,6 +21,11 @@ class Change(NamedTuple):
 CHANGES = [
     Change(
         "api",
+        (r"alkstore_core\S+App.workflow: .*check_arguments",),
+        "Arguments are compared by default, because a saved value could belong to other work.",
+    ),
+    Change(
+        "api",
         (
             r"alkstore_core.spi:(CLAIM_BYTES|WaitDelay|KeepingClaim): was removed",
             r"alkstore_core\S+Engine: lost the members \['reads_named_fields'\]",

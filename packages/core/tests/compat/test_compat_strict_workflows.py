@@ -58,4 +58,4 @@ async def test_old_strict_workflows_are_finished(release, engine, flows, clock, 
     steps = [(label, name) for label in refs for name in re.findall(r"(\w+):new", RESULTS[label])]
     assert sorted(steps) == sorted(flows.effects)
     events = {getattr(record, "event_name", None) for record in caplog.records}
-    assert not events & {"alkstore.step.other_arguments", "alkstore.workflow.held"}
+    assert "alkstore.workflow.held" not in events

@@ -89,7 +89,7 @@ class TestChangedArguments:
 
         await site.start(body)
         calls.reverse()
-        assert_held(await site.go(), "'A.quote' to" if difference == "class" else "arguments")
+        assert_held(await site.go(), "from 'A." if difference == "class" else "arguments")
 
     @pytest.mark.parametrize("changed", [{"to": "b"}, {"cc": "a"}, {"to": "a", "cc": "b"}, {}])
     async def test_changed_keyword_arguments_hold_the_job(self, site, changed):
