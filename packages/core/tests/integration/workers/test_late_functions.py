@@ -4,6 +4,7 @@ import asyncio
 import threading
 
 import pytest
+from attrs import evolve
 from flow_rig import on_memory, stored_job
 from sqlalchemy import create_engine
 from task_rig import reaches, running
@@ -13,6 +14,7 @@ from alkstore_core import App, EnqueueOpts, JobHandle, current_job
 from alkstore_core._state.consumers import ConsumerKeys, report_in
 from alkstore_core._store.records import Records
 from alkstore_core.worker._loop.calls import POLL_S
+from alkstore_core.worker._loop.jobs import late_success
 
 
 class Slow:
@@ -124,6 +126,32 @@ async def test_a_worker_that_claims_its_running_job_again(app, clock, slow, capl
         await asyncio.sleep(3 * POLL_S)
         assert await (await work.enqueue()).result() == "again"
     assert slow.starts == 2
+
+
+@on_memory
+async def test_the_new_claim_does_not_repeat_a_job_without_a_result(app, clock, slow, caplog):
+    """No stored result tells the second attempt that the first has succeeded."""
+    ref = await app.task(lambda: slow(), name="work").enqueue()  # noqa: PLW0108
+    async with running(app):
+        await lose_the_claim(clock, slow, caplog)
+        await reaches(ref, attempts=2, state="running")
+        slow.release.set()
+        await until(lambda: "saved its success" in caplog.text)
+        await asyncio.sleep(5 * POLL_S)
+    assert slow.starts == 1
+
+
+@on_memory
+@pytest.mark.parametrize("change", [{}, {"created_at": 1}, {"headers": {"other": "job"}}])
+async def test_a_late_success_spares_another_job_with_its_id(store, clock, change):
+    """After lost commits, a new job can have the id and the attempts of the one that has run."""
+    queue = store.queue("mail")
+    number = await queue.enqueue(1)
+    claimed = evolve((await queue.claim_one("worker")).job, **change)
+    await clock.advance(3600)
+    async with Records(store).transaction() as session:
+        await late_success._delete(session, claimed)
+    assert (await queue.get_job(number) is not None) == bool(change)
 
 
 @on_memory

@@ -1,5 +1,7 @@
 """A task that returns before its first checkpoint is held if it has saved any, in any worker."""
 
+from unittest import mock
+
 import pytest
 from deployment_rig import assert_held
 from flow_rig import stored_job
@@ -9,6 +11,7 @@ from waiting import until
 from alkstore_core import App, Fail, current_job
 from alkstore_core._store.records import Records
 from alkstore_core.support.stored_names import CHECKPOINTING_PREFIX
+from alkstore_core.worker._tasks.workflows.checkpointing import CheckpointingTasks
 from alkstore_mem.testing import drain
 
 
@@ -86,6 +89,29 @@ async def test_a_suspended_job_is_held_without_the_stored_name(store, clock):
     await go_on(store, ref, waits)
     async with running(checkout(store, effects, waits)[0]):
         await becomes_held(ref)
+
+
+async def test_the_worker_that_has_run_it_holds_it_after_a_redrive(store):
+    """That worker read the stored names before there was one."""
+    app, task = checkout(store, [], fails)
+    async with running(app):
+        await reaches(ref := await task.enqueue(), state="failed")
+        await go_on(store, ref, fails)
+        await becomes_held(ref)
+
+
+async def test_a_retry_makes_a_worker_read_the_names_again(store, clock, monkeypatch):
+    """The worker has started before another one stored the name, and then lost the job's claim."""
+    effects = []
+    app, task = checkout(store, effects, fails)
+    ref = await task.enqueue()
+    await drain(app, collect_errors=True)
+    await go_on(store, ref, fails)
+    assert await store.queue("checkout").claim_one("killed")
+    await clock.advance(3600)
+    monkeypatch.setattr(CheckpointingTasks, "load", mock.AsyncMock())
+    await drain(checkout(store, effects, fails)[0], collect_errors=True)
+    assert (await ref.status()).last_error.startswith("held: ")
 
 
 async def test_a_job_without_checkpoints_may_return_early(store):
