@@ -26,8 +26,11 @@ from alkstore_core.worker import App, Retry, current_job
 CAUGHT = (TypeError, ValueError, AlkstoreError, CodecError, InvalidArgument)
 
 LATEST_HEADERS = "SELECT headers FROM __alkstore_jobs ORDER BY id DESC LIMIT 1"
-# A job whose arguments cannot be decoded waits for a deploy instead of dying.
-UNFINISHED = "SELECT count(*) FROM __alkstore_jobs WHERE coalesce(last_error, '') NOT LIKE 'task %'"
+# A job whose arguments or signal cannot be decoded waits for a deploy instead of dying.
+UNFINISHED = (
+    "SELECT count(*) FROM __alkstore_jobs "
+    "WHERE substr(coalesce(last_error, ''), 1, 5) NOT IN ('task ', 'held:')"
+)
 
 
 class Table:

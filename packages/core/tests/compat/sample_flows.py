@@ -9,6 +9,7 @@ from sample_data import DECADES, HEADERS
 from sample_tasks import INVOICE, KEY, Invoice
 
 from alkstore_core import StopToken
+from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, DeadJob, Fail, Retry, TaskFailed, current_job, run
 
 MIDNIGHT = 1_700_006_400
@@ -164,20 +165,36 @@ async def eventually(clock, read, expected):
     assert expected == found
 
 
-async def outcomes(flows, clock, refs):
-    """Wait until jobs have finished, and return the result or error of each by label."""
+async def outcomes(flows, clock, refs, *, may_be_held=False):
+    """Wait until jobs have finished or may be held, and return each result or error by label."""
     found = {}
 
     async def unfinished():
         for label in refs.keys() - found.keys():
             ref = flows.app.ref(refs[label])
-            if (status := await ref.status()).finished:
+            status = await ref.status()
+            if status.finished or (may_be_held and is_hold(status.last_error)):
                 succeeded = status.state == "succeeded"
                 found[label] = await ref.result(30) if succeeded else status.last_error
         return refs.keys() - found.keys()
 
     await eventually(clock, unfinished, set())
     return found
+
+
+def is_hold(error):
+    """Return whether a job's last error is the reason of a hold."""
+    return (error or "").startswith("held: ")
+
+
+async def end_holds(flows, clock, refs):
+    """Press Run now for held jobs under a correction, and return their outcomes by label."""
+    fleet = Fleet(flows.store)
+    for ref in refs.values():
+        job = (await fleet.task_job(ref)).job
+        assert await fleet.run_now(job.queue, job.id)
+    async with flows.working():
+        return await outcomes(flows, clock, refs)
 
 
 ORDERED, PAIRS = {"group": KEY}, {"group": "pairs", "group_concurrency": 2}

@@ -119,8 +119,13 @@ class Forks(Branches):
         return [plain, f"typed:{INVOICE == typed}", repr(error)]
 
     async def _direct(self, label, plans):
-        """Call each step's function as a branch without checkpoints."""
-        return await current_job().map("map", partial(self._act, label), map(str.strip, plans))
+        """Call each function as a branch without checkpoints, and after the upgrade in a step."""
+        job = current_job()
+        branch = partial(self._act, label) if self.recording else partial(self._in_step, label)
+        return await job.map("map", branch, map(str.strip, plans))
+
+    async def _in_step(self, label, plan):
+        return await current_job().step("do", self._act, label, plan)
 
 
 # Each workflow's plan and result by label. A slow first branch makes the saved order differ from
@@ -169,4 +174,4 @@ DYING = {
     "swapped functions": ("swapped: a | b; sleep", "another order"),
     "dead end": ("reraise: a | fail | undo", "déclined"),
 }
-"""The workflows that must not succeed, with a part of their error."""
+"""The workflows that did not succeed under the recorded releases, with a part of their error."""

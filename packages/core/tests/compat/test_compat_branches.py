@@ -10,16 +10,51 @@ import pytest
 from releases import each_recording, newest
 from sample_branches import BRANCHING, Branches
 from sample_data import HEADERS, known_fields
-from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
+from sample_flows import MIDNIGHT, WAIT, end_holds, eventually, is_hold, outcomes
 from write_branches import read
 
-from alkstore_core import ManualClock, decode_payload, open_store
+from alkstore_core import ManualClock, TaskFailed, current_job, decode_payload, open_store
 from alkstore_core.fleet import Fleet
 
 pytestmark = each_recording("branches")
 
-AT_ONCE = ("at signal", "at fail", "unnoticed", "before its signal", "reminded")
-"""The label suffixes of the workflows that can finish while the recorded waits last."""
+REMEDIES = r"one after another|job.changed\('added'\)"
+
+
+class InSequence(Branches):
+    """The correction that a hold asks for: the same checkpoints, one after another."""
+
+    async def _deployed(self, label: str, plan: str) -> str:
+        current_job().changed("*")
+        return await super()._deployed(label, plan)
+
+    async def _gather(self, label, plans):
+        return [await self._flow(label, plan) for plan in plans]
+
+    _group = _wait_all = _limited = _completed = _gather
+
+    async def _race(self, label, plans):
+        """Run the winner, which is always the second branch."""
+        return [await self._flow(label, plans[1])]
+
+    async def _cancel(self, label, plans):
+        return ["cancelled", *await self._gather(label, plans[1:])]
+
+    async def _nested(self, label, plans):
+        return await self._gather(label, plans[1:])
+
+    async def _saga(self, label, plans):
+        values = []
+        for plan in plans:
+            try:
+                values.append(await self._flow(label, plan))
+            except TaskFailed as error:
+                values.append(error.error_type)
+        return values
+
+    async def _abort(self, label, plans):
+        await self._saga(label, plans[-1:])
+        return ["aborted"]
 
 
 @pytest.fixture
@@ -53,14 +88,14 @@ async def test_old_branches_finished_jobs_and_schedules_read_the_same(release, e
 
 @pytest.mark.slow
 @pytest.mark.repeat_on(f"sqlite-{newest('branches')}")
-async def test_old_workflows_with_branches_finish_under_the_current_code(flows, refs, clock):
-    """A worker of an earlier release was killed in the middle of workflows with concurrent
-    branches. The current code finishes each with the right result, and repeats no saved step.
+async def test_old_asyncio_branches_finish_or_are_held_with_a_remedy(flows, refs, clock):
+    """A worker of an earlier release was killed in the middle of workflows with asyncio branches.
+    The current code finishes those that have only steps, and holds those that wait. These finish
+    once they call their checkpoints one after another. No saved step runs again.
     """
-    fleet = Fleet(flows.store)
+    fleet, refs = Fleet(flows.store), {label: refs[label] for label in BRANCHING}
     # A deploy ends neither the killed worker's claims nor the delay before a retry.
     free = {label for label, (plan, _) in BRANCHING.items() if not re.search("hang|retry", plan)}
-    at_once = {label: refs[label] for label in BRANCHING if label.endswith(AT_ONCE)}
 
     async def not_replayed():
         return free - flows.replayed
@@ -68,20 +103,23 @@ async def test_old_workflows_with_branches_finish_under_the_current_code(flows, 
     assert 3 == (await fleet.redrive_matching(task="branching")).done
     async with flows.working():
         await eventually(clock, not_replayed, set())
-        for label, (_, result) in BRANCHING.items():
-            if "nëw" in result:
-                assert await fleet.signal(refs[label], "signal", "nëw"), label
-        await outcomes(flows, clock, at_once)
-    succeeded = await fleet.search(task="branching", state="succeeded")
-    assert {*at_once.values(), refs["finished workflow"]} == {job.ref for job in succeeded}
-
+    for label, (_, result) in BRANCHING.items():
+        if "nëw" in result:
+            assert await fleet.signal(refs[label], "signal", "nëw"), label
     await clock.advance(2 * WAIT)
     async with flows.working():
-        found = await outcomes(flows, clock, {label: refs[label] for label in BRANCHING})
-    assert {label: result for label, (_, result) in BRANCHING.items()} == found
+        found = await outcomes(flows, clock, refs, may_be_held=True)
+    held = {label: refs[label] for label in found if is_hold(found[label])}
+    assert not [label for label in held if label.endswith(("at retry", "at hang", "at fail"))]
+    assert not [found[label] for label in held if not re.search(REMEDIES, found[label])]
+
+    corrected = InSequence(flows.store)
+    corrected.effects = flows.effects
+    found |= await end_holds(corrected, clock, held)
+    # The order in which asyncio branches got their values is not replayed.
+    expected = {label: sorted(result.split()) for label, (_, result) in BRANCHING.items()}
+    assert expected == {label: sorted(result.split()) for label, result in found.items()}
     steps = [(label, name) for label in found for name in re.findall(r"(\w+):new", found[label])]
-    # A cancelled branch finishes the step that it has begun, but does not get its value.
-    steps.append(("loser in a step", "hang"))
     assert sorted(steps) == sorted(flows.effects)
     booked = [decode_payload(job.payload) for job in await flows.store.queue("ledger").jobs()]
     assert sorted(label for label in found if "transaction" in found[label]) == sorted(booked)

@@ -9,17 +9,28 @@ import re
 import pytest
 from releases import each_recording
 from sample_data import known_fields
-from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
+from sample_flows import MIDNIGHT, WAIT, end_holds, eventually, is_hold, outcomes
 from sample_forks import DYING, FORKING, Forks
 from write_forks import read
 
-from alkstore_core import ManualClock, decode_payload, open_store
+from alkstore_core import ManualClock, current_job, decode_payload, open_store
 from alkstore_core.fleet import Fleet
 
 pytestmark = each_recording("forks")
 
 AT_ONCE = ("at signal", "at fail", "unnoticed", "finished")
 """The label suffixes of the workflows that can finish while the recorded waits last."""
+
+
+class Corrected(Forks):
+    """The corrections that the holds ask for, where a replay has other items or functions."""
+
+    async def _deployed(self, label: str, plan: str) -> str:
+        current_job().changed("map")
+        return await super()._deployed(label, plan)
+
+    async def _swapped(self, label, plans):
+        return await self._saga(label, plans)
 
 
 @pytest.fixture
@@ -57,7 +68,8 @@ async def test_old_map_parallel_and_race_calls_read_the_same(release, engine, st
 async def test_old_map_parallel_and_race_calls_are_finished(release, engine, store, clock, deploy):
     """A worker of an earlier release was killed in the middle of workflows that use `map`,
     `parallel` and `race`. A current worker brings each workflow to its expected outcome, and
-    repeats no step whose result was saved.
+    repeats no step whose result was saved. Those whose items or functions now differ are held
+    until their code is corrected.
     """
     flows, fleet = Forks(store, deploy=deploy), Fleet(store)
     refs = release.recorded(f"{engine}_forks")["refs"]
@@ -81,9 +93,14 @@ async def test_old_map_parallel_and_race_calls_are_finished(release, engine, sto
 
     await clock.advance(2 * WAIT)
     async with flows.working():
-        found = await outcomes(flows, clock, refs)
-    for label, (_, error) in DYING.items():
-        assert error in found.pop(label)
+        found = await outcomes(flows, clock, refs, may_be_held=True)
+    held = {label: refs[label] for label in found if is_hold(found[label])}
+    assert {"swapped functions", "typed items", "items change order"} == held.keys()
+    corrected = Corrected(store)
+    corrected.effects = flows.effects
+    found |= await end_holds(corrected, clock, held)
+    assert "a:old b:old sleep" == found.pop("swapped functions")
+    assert DYING["dead end"][1] in found.pop("dead end")
     assert "second a:old b:old slow:old" == found.pop("finished")
     assert {label: result for label, (_, result) in FORKING.items()} == found
     steps = [(label, name) for label in found for name in re.findall(r"(\w+):new", found[label])]

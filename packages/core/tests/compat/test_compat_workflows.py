@@ -10,11 +10,11 @@ import functools
 import pytest
 from releases import each_recording
 from sample_data import HEADERS, known_fields
-from sample_flows import MIDNIGHT, ORDERED, WAIT, Flows, eventually
+from sample_flows import MIDNIGHT, ORDERED, WAIT, Flows, eventually, is_hold
 from sample_tasks import KEY
 from write_flows import read
 
-from alkstore_core import ManualClock, decode_payload, open_store
+from alkstore_core import ManualClock, current_job, decode_payload, open_store
 from alkstore_core.fleet import Fleet
 
 pytestmark = each_recording("flows")
@@ -85,6 +85,25 @@ class Recorded(Flows):
         super().__init__(store)
         self.fleet, self.refs, self.expected = Fleet(store), expected.pop("refs"), expected
         self.eventually = functools.partial(eventually, clock)
+        self.is_corrected = False
+
+    async def _wait(self, label, word):
+        if word != "branches" or not self.is_corrected:
+            return await super()._wait(label, word)
+        current_job().changed("sleep", "signal", "retry")
+        return "+".join([await self._flow(label, each) for each in ("sleep", "signal", "retry")])
+
+    async def correct(self, label):
+        """Wait until a job is held for its waits in `asyncio.gather`, and follow the remedy."""
+
+        async def is_held():
+            return is_hold((await self.app.ref(self.refs[label]).status()).last_error)
+
+        await self.eventually(is_held, True)
+        self.is_corrected = True
+        assert await self.fleet.run_now(
+            "flow", (await self.fleet.task_job(self.refs[label])).job.id
+        )
 
     async def redrive(self, label):
         """Redrive a dead workflow."""
@@ -209,6 +228,7 @@ async def _finish_what_is_free(flows):
         children = {"dead with a child/1": ["fail"]}
         await flows.finish(jobs, children, ["alert pending", "unreported", "expired"])
         await flows.eventually(descendants, [])
+        await flows.correct("at branches")
     flows.assert_in_order("turn unnoticed", "new group", "mail")
     assert [] == flows.ticks
     for label in LATER:
