@@ -28,6 +28,7 @@ def declare(store, undone):
             job.on_cancel(undo.bind(seen))
             seen = [*seen, await job.receive("numbers", int)]
         job.continue_with(collect.bind(seen))
+        job.on_cancel(None)
 
     return app, collect
 

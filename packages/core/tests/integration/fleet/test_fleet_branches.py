@@ -163,15 +163,19 @@ async def test_long_branch_path_is_returned_in_full(app, store, clock):
     without shortening it.
     """
     name = "😀" * 200
-    ref = await started(app, lambda job: job.race(name, a=lambda: job.map(name, str, [name * 99])))
+
+    async def one(item):
+        return await current_job().step("s", str, item)
+
+    ref = await started(app, lambda job: job.race(name, a=lambda: job.map(name, one, [name * 99])))
     for _ in range(2):
         steps = (await Fleet(store).workflow(ref.id)).steps
         assert [(s.kind, s.state, s.branch_count) for s in steps] == [
             ("race", "done", 1),
             ("map", "done", 1),
-            ("branch", "done", None),
+            ("step", "done", None),
         ]
-        assert steps[-1].name == f"{name}/a/{name}/0"
+        assert steps[-1].branch == f"{name}/a/{name}/0"
         await clock.advance(2 * DAY)
 
 
@@ -182,8 +186,8 @@ async def test_page_abridges_many_waiting_branches(app, store):
     shortened too, and show every branch only if the URL has `rows=all`.
     """
 
-    def one(n):
-        return current_job().sleep("nap", 9) if n < 25 else current_job().wait_for("go", int)
+    async def one(n):
+        await (current_job().sleep("nap", 9) if n < 25 else current_job().wait_for("go", int))
 
     ref = await started(app, lambda job: job.map("m", one, range(30), concurrency=None))
     text = await page(store, f"/job?ref={ref.id}")
@@ -341,14 +345,14 @@ async def test_spans_in_branches_are_children_of_the_run(store):
 
         async def hang():
             with span("hang"):
-                await asyncio.Event().wait()
+                await job.sleep("hang", DAY)
 
         def work() -> None:
             with span("work"):
                 pass
 
         await job.race("r", wait=wait, hang=hang, work=lambda: job.step("s", work))
-        await job.parallel("p", wait, work)
+        await job.parallel("p", wait, lambda: job.step("s", work))
 
     await started(app, flow)
     *inner, run = spans = exporter.get_finished_spans()

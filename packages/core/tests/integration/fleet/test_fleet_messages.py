@@ -314,11 +314,15 @@ async def test_the_page_shows_an_unread_signal(app, start, store):
     ref = await start()
     assert await ref.signal("<i>stop", "<b>now")
     assert await ref.send("bids", 0)
-    await drain(app)
+    await drain(app, collect_errors=True)
     async with browser(store) as client:
+        held = (await client.get(f"/job?ref={ref.id}")).text
+        assert await Fleet(store).discard_message(ref.id)
+        await drain(app)
         page = (await client.get(f"/job?ref={ref.id}")).text
+    assert ("&lt;b&gt;now" in held, "<i>" in held, "<b>" in held) == (True, False, False)
     assert ("Unread signals" in page, "<i>" in page, "<b>" in page) == (True, False, False)
-    assert re.search(r"Signal &lt;i&gt;stop.*unread.*&lt;b&gt;now", page)
+    assert re.search(r"Signal &lt;i&gt;stop.*discarded.*&lt;b&gt;now", page)
 
 
 @in_memory

@@ -218,6 +218,7 @@ class TestTasks(OnEveryEngine):
             return change
 
         async def same(item):
+            current_job().skip()
             return item
 
         @app.task
@@ -234,8 +235,7 @@ class TestTasks(OnEveryEngine):
                 await job.wait_for("open", Change, signal="later"),
             ]
             runs.append([facts(each) for each in values])
-            if len(runs) == 1:
-                await job.sleep("replay", 60)
+            await job.sleep("replay", 60)
 
         ref = await flow.enqueue()
         await ref.signal("closing", change)

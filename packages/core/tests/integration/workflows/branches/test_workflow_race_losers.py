@@ -242,3 +242,23 @@ async def test_a_loser_handles_a_message_that_its_fork_returns_late(site):
     await site.run()
     await finish(site)
     assert site.effects == ["message", "end"]
+
+
+@on_memory
+async def test_messages_in_a_forks_result_return_if_the_loser_passes_them_on(site):
+    """The fork ends after the race is decided, and its branch returns the result."""
+
+    async def body(job):
+        async def slow():
+            await job.sleep("pause", 5)
+            await job.step("slow", lambda: stop_now(site))
+
+        await racing(site, lambda _: job.parallel("both", partial(job.receive, "a"), slow))(job)
+        return await rest(job)
+
+    site.deploy(body)
+    site.ref = await site.flow.enqueue()
+    assert await site.ref.send("a", 7)
+    await site.run()
+    await finish(site)
+    assert await site.result() == [7]

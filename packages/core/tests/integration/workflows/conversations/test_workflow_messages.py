@@ -15,7 +15,8 @@ from flow_rig import on_memory, redrive, stored_job
 from task_rig import reaches, running
 from waiting import until
 
-from alkstore_core import App, InvalidArgument, current_job
+from alkstore_core import App, Fail, InvalidArgument, current_job
+from alkstore_core._job_records import layout
 from alkstore_core._state.flows import inboxes
 from alkstore_core._state.flows.unread import discard_message
 from alkstore_core._store.records import Records
@@ -333,6 +334,32 @@ async def test_a_message_after_a_fixed_time_stays_unread(site, clock, form, clos
     assert await site.ref.send("in", "later") != close
     await site.go()
     assert await site.result() == [["in time"], "late"]
+
+
+@on_memory
+@pytest.mark.parametrize("has_crashed", [False, True])
+async def test_a_late_signal_that_was_used_stays_accepted(site, clock, has_crashed):
+    """The job has got past the wait when a deploy gives that a deadline, which has passed."""
+    end = datetime.fromtimestamp(clock.now(), UTC)
+
+    def body(job, timeout=None):
+        value = job.wait_for_sync("go", timeout=timeout)
+        if has_crashed:
+            job.step_sync("use", int)
+        if timeout is None:
+            raise Fail
+        return value
+
+    site.deploy(body)
+    site.ref = await site.flow.enqueue()
+    assert (await site.go()).state == "failed"
+    if has_crashed:  # Only the run's outcome stores that the wait has ended.
+        records = Records(site.store)
+        waited = await records.get(layout.step(site.ref.id, "go", "waited"))
+        assert await (await records.writer()).delete_record(waited.key, waited.version)
+    await redrive(site.store, site.ref)
+    await site.redeploy(functools.partial(body, timeout=end))
+    assert await site.result() is True
 
 
 @on_memory

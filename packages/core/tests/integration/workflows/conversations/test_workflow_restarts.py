@@ -8,8 +8,10 @@ from task_rig import reaches, running
 
 from alkstore_core import App, current_job
 from alkstore_core._state.flows import unread
+from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.worker._tasks.workflows.watcher import Watcher
 from alkstore_mem.testing import drain
 
 
@@ -125,3 +127,19 @@ async def test_a_cancelled_job_is_not_started_again(store, is_running):
         await reaches(ref, state="cancelled")
     await drain(app)
     assert await unread_in(store, ref) == (["2"] if is_running else ["1", "2"])
+
+
+@on_memory
+async def test_leftovers_do_not_go_to_a_job_that_is_being_cancelled(tab, store, clock, monkeypatch):
+    """They wait for its end, and then start another job."""
+    await tab.send(1, 2)
+    await end_unnoticed(tab, monkeypatch)
+    holder = await tab.task.enqueue("cancelled")
+    claimed = await store.queue("tab").claim_one("another worker")
+    await request_stop(await Records(store).writer(), [holder.id])
+    await clock.advance(10)
+    await Watcher(Records(store)).catch_up(sweep=True)
+    assert await claimed.ack()
+    await clock.advance(10)
+    await drain(tab.app)
+    assert tab.handled == [("for 1", 1), ("for 2", 2)]

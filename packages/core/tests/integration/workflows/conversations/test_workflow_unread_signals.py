@@ -1,6 +1,8 @@
 """Signals that a job has accepted and not read when it continues."""
 
+import asyncio
 import contextlib
+import contextvars
 
 import pytest
 from deployment_rig import assert_held
@@ -9,6 +11,7 @@ from flow_rig import engine_independent, on_memory
 from alkstore_core import CodecError
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.tasks._refs.signals import Signal
 from alkstore_core.worker._tasks.execution import executor
 from alkstore_core.worker._tasks.workflows.engine import unread_signals
 from alkstore_mem.testing import drain
@@ -139,3 +142,24 @@ async def test_a_task_that_reads_no_signals_is_not_held(site, store, clock, cont
     await clock.advance(31 * 86_400)
     await Records(store).prune()
     assert not [each async for each in Records(store).scan("unread/")]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+async def test_a_job_does_not_continue_while_its_signal_is_uncommitted(site, store, clock):
+    """The sender's transaction commits after the job's last step."""
+    site.deploy(billing(site))
+    site.ref = await site.flow.enqueue()
+    await drain(site.app)
+    await clock.advance(5)
+    async with Records(store).transaction() as session:
+        assert await Signal(site.ref.id, "stop", None).write(session)
+        # Another context keeps the worker out of this transaction.
+        await asyncio.create_task(drained(site), context=contextvars.Context())
+        assert site.effects == ["charge"]
+    assert_held(await site.run(), "'stop'")
+
+
+async def drained(site):
+    """Run what is due."""
+    await drain(site.app)
