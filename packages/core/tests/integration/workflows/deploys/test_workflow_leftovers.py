@@ -209,7 +209,7 @@ async def test_renamed_clean_up_leaves_no_gap(site, caplog, is_dropped):
         await site.redeploy(chain(site, "b"))
     await site.ref.signal("go")
     await site.redeploy(chain(site, "b"))
-    assert not logged(caplog, "clean_up_gap")
+    assert not logged(caplog, "held")
     assert await cancel(site) == ["refund"]
 
 
