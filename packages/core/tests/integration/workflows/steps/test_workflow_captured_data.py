@@ -7,6 +7,7 @@ import functools
 import itertools
 import json
 import threading
+from decimal import Decimal
 
 import pytest
 from deployment_rig import assert_held
@@ -85,6 +86,20 @@ async def test_other_captured_data_holds_the_job_until_a_rollback(site, form):
     assert_held(await site.redeploy(mailing(lambda: [1, 2, 3], form)), "captures 'batch'")
     await site.redeploy(mailing(lambda: [1, 2], form))
     assert (await site.go()).state == "succeeded"
+
+
+async def test_each_step_of_a_loop_is_compared(site):
+    """The variable has other data in each round, and only the last round differs in the replay."""
+    users = ["a", "b"]
+
+    async def body(job):
+        for n, user in enumerate(users):
+            await job.step(f"mail-{n}", lambda: user)  # noqa: B023
+        await job.wait_for("go")
+
+    await site.start(body)
+    users[1] = "c"
+    assert_held(await site.go(), "step 'mail-1'", "captures 'user'")
 
 
 async def test_another_range_holds_the_job(site):
@@ -272,8 +287,9 @@ async def test_a_change_by_another_branch_is_not_held(site):
     assert (await site.go()).state == "succeeded"
 
 
-async def test_a_large_list_is_not_described_for_each_of_its_items(site, monkeypatch):
-    """Its budget lasts for three steps, each of which describes it before and after the call."""
+@pytest.mark.parametrize(("kind", "count"), [(str, 1), (Decimal, 6)])
+async def test_a_large_list_is_not_described_for_each_of_its_items(site, monkeypatch, kind, count):
+    """Its budget lasts for three steps. Built-in data is described again only if it changes."""
     sizes, text_of = [], captured.text_of
 
     def counting(value):
@@ -281,11 +297,28 @@ async def test_a_large_list_is_not_described_for_each_of_its_items(site, monkeyp
         return text
 
     async def body(job):
-        users = list(range(1000, 2000))
+        users = list(map(kind, range(1000, 2000)))
         for n in range(10):
-            await job.step(f"mail-{n}", lambda n=n: users[n])
+            await job.step(f"mail-{n}", lambda: len(users))
 
     monkeypatch.setattr(captured, "text_of", counting)
     monkeypatch.setattr(captured, "BUDGET", 15_000)
     await site.start(body)
-    assert sum(size > 1000 for size in sizes) == 6
+    assert sum(size > 1000 for size in sizes) == count
+
+
+@pytest.mark.parametrize("decorator", ["workflow", "task"])
+async def test_branches_get_the_callers_own_items(site, decorator):
+    """What a branch changes in its item, outside steps, is in the caller's list in every run."""
+
+    async def body(job):
+        orders = [Order(), Order(200)]
+
+        async def add_tax(order):
+            order.total += await job.step("tax", lambda: order.total // 5)
+
+        await job.map("all", add_tax, orders)
+        return sum(order.total for order in orders)
+
+    await site.start(body, decorator, replay=True)
+    assert await site.result() == 360

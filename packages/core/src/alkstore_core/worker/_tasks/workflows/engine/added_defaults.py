@@ -146,7 +146,7 @@ def _gaps(data: Any, value: Any, path: tuple[Any, ...]) -> Iterator[_Gap]:
     keys = list(data) if isinstance(data, dict) else range(len(data))
     parts: Collection[Any] = ()
     if has_fields(kind) and isinstance(data, dict):
-        names = [aliases_of(kind).get(key, key) for key in data]
+        names = [aliases_of(kind).get(key) or key for key in data]
         yield from ((path, kind, name) for name in _with_factories(kind) if name not in names)
         parts = [field_value(value, name) for name in names]
     elif isinstance(value, Mapping):

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import functools
 import inspect
+import marshal
 from types import CellType, FunctionType, MethodType
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from alkstore_core._codec.fields import LEAVES
+from alkstore_core._codec.defaults import CONTAINERS
+from alkstore_core._codec.fields import LEAVES, SCALARS
 from alkstore_core._state.keys import digest
 from alkstore_core.tasks._definition.comparing import text_of, with_lazy_values
 from alkstore_core.worker._tasks.workflows.strict.outlines import outline_of
@@ -25,34 +27,45 @@ BUDGET: Final = 1_000_000
 Otherwise a loop whose lambdas capture its whole list would take quadratic time.
 """
 
+_BUILT_IN: Final = SCALARS | {bytes, *CONTAINERS}
 _SMALL: Final = 1000
 _LENGTH: Final = 12
 _OWNERS: Final = frozenset({"self", "cls"})
 """These are not compared, like the object to which a method is bound."""
 
 
+class _State(NamedTuple):
+    """What a variable held at one time."""
+
+    snapshot: bytes | None
+    """Its marshalled value. If that is the same later, the value need not be described again."""
+    text_hash: int
+    size: int = 0
+    digests: str | None = None
+
+
 class Watch:
     """The data that one call of a step can change, by the name of its argument or variable."""
 
     def __init__(self) -> None:
-        self._before: dict[str, tuple[CellType, int]] = {}
-
-    def __contains__(self, name: str) -> bool:
-        return name in self._before
-
-    def add(self, name: str, cell: CellType, text: str | None) -> None:
-        """Watch a variable, whose value now has this text."""
-        self._before[name] = cell, hash(text)
+        self.before: dict[str, tuple[CellType, _State]] = {}
 
     def add_argument(self, name: str, value: object, text: str) -> None:
-        """Watch an argument, unless it cannot change."""
-        if type(value) not in LEAVES or type(value) is bytearray:
-            self.add(name, CellType(value), text)
+        """Watch an argument that has this text, unless it cannot change or is not data."""
+        kind = type(value)
+        if (kind not in LEAVES or kind is bytearray) and text != kind.__name__:
+            self.before[name] = CellType(value), _State(_snapshot(value), hash(text))
 
     def changed(self) -> list[str]:
         """Return the names of the values that differ now. A new client is not a difference."""
-        texts = ((name, _text_in(cell), old) for name, (cell, old) in self._before.items())
-        return [name for name, text, old in texts if text is not None and hash(text) != old]
+        names = []
+        for name, (cell, old) in self.before.items():
+            value = _content(cell)
+            if old.snapshot is not None and old.snapshot == _snapshot(value):
+                continue
+            if (text := _data_text(value)) is not None and hash(text) != old.text_hash:
+                names.append(name)
+        return names
 
 
 class Captured:
@@ -60,6 +73,7 @@ class Captured:
 
     def __init__(self, function: Callable[..., Any]) -> None:
         self._function = function
+        self._latest: dict[str, _State] = {}
         self._spent: dict[int, tuple[object, int]] = {}
         """Each large object and how much of its budget it has used, by its id."""
 
@@ -71,11 +85,14 @@ class Captured:
             _, spent = self._spent.get(id(value), (None, 0))
             if spent >= BUDGET:
                 continue
-            watch.add(name, cell, text := _text_in(cell))
-            if found := _digests(value, text):
-                digests[name] = found
-            if text is not None and len(text) > _SMALL:
-                self._spent[id(value)] = value, spent + len(text)
+            state, snapshot = self._latest.get(name), _snapshot(value)
+            if state is None or snapshot is None or snapshot != state.snapshot:
+                state = self._latest[name] = _state_of(value, snapshot)
+            watch.before[name] = cell, state
+            if state.digests:
+                digests[name] = state.digests
+            if state.size > _SMALL:
+                self._spent[id(value)] = value, spent + state.size
         return digests
 
     def _variables(self, call: functools.partial[Any]) -> dict[str, CellType]:
@@ -85,11 +102,10 @@ class Captured:
             if type(function) is not FunctionType or not self._is_own(function):
                 continue
             for name, cell in _cells(function):
-                value = _content(cell)
-                if name in found or name in _OWNERS or not self._outer.isdisjoint(_ids(cell)):
-                    continue
-                found[name] = cell
-                pending.append(value)
+                is_outer = self._outer and not self._outer.isdisjoint(_ids(cell))
+                if not (is_outer or name in found or name in _OWNERS):
+                    found[name] = cell
+                    pending.append(_content(cell))
         return found
 
     def _is_own(self, function: FunctionType) -> bool:
@@ -139,6 +155,8 @@ def _cells(function: FunctionType) -> Iterator[tuple[str, CellType]]:
     """Yield a function's captured variables, and its defaults, as in `lambda user=user: ...`."""
     code = function.__code__
     yield from zip(code.co_freevars, function.__closure__ or (), strict=True)
+    if not (function.__defaults__ or function.__kwdefaults__):
+        return
     names = reversed(code.co_varnames[: code.co_argcount])
     defaults = dict(zip(names, reversed(function.__defaults__ or ()), strict=False))
     for name, value in (defaults | (function.__kwdefaults__ or {})).items():
@@ -158,9 +176,17 @@ def _ids(cell: CellType) -> list[int]:
     return [id(cell)] if type(value) in LEAVES or type(value) is tuple else [id(cell), id(value)]
 
 
-def _text_in(cell: CellType) -> str | None:
-    """Describe a variable's value, or return `None` if it is not data."""
-    kind = type(value := _content(cell))
+def _snapshot(value: object) -> bytes | None:
+    """Serialize built-in data, much faster than `text_of`. Equal values can give other bytes."""
+    try:
+        return marshal.dumps(value) if type(value) in _BUILT_IN else None  # type: ignore[arg-type]
+    except ValueError:
+        return None
+
+
+def _data_text(value: object) -> str | None:
+    """Describe a value, or return `None` if it is not data."""
+    kind = type(value)
     if hasattr(kind, "_sa_class_manager"):  # Reading a field of an ORM object can run a query.
         return None
     try:
@@ -170,11 +196,14 @@ def _text_in(cell: CellType) -> str | None:
     return None if text == kind.__name__ else text
 
 
-def _digests(value: object, text: str | None) -> str | None:
-    """Return a digest of the data, and another that omits the fields that have their defaults."""
+def _state_of(value: object, snapshot: bytes | None) -> _State:
+    """Give data a digest, and another that omits the fields that have their defaults."""
+    text = _data_text(value)
     if text is None and type(value) not in {range, slice}:
-        return None
-    known = text or text_of(value)
-    whole = digest(with_lazy_values(known, lambda: text_of(value)) or known)[:_LENGTH]
-    outline = outline_of(value)
-    return f"{whole} {outline[:_LENGTH]}" if outline else whole
+        return _State(None, hash(None))
+    whole = known = text or text_of(value)
+    outline = None
+    if snapshot is None:  # It may have ranges or classes with fields.
+        whole, outline = with_lazy_values(known, lambda: text_of(value)) or known, outline_of(value)
+    digests = digest(whole)[:_LENGTH] + (f" {outline[:_LENGTH]}" if outline else "")
+    return _State(snapshot, hash(text), len(whole), digests)

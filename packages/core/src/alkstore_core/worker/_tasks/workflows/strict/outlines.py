@@ -25,12 +25,13 @@ _FIELD_LENGTH: Final = 5
 
 def outline_of(call: object) -> str | None:
     """Return the outline of a call's name and arguments, or `None` if they have no fields."""
-    writer = _Writer()
     try:
-        text = writer.text(call, "") if _has_records(call) else None
+        if not _has_records(call):
+            return None
+        text = (writer := _Writer()).text(call, "")
     except (RecursionError, RuntimeError, ValueError):  # As in `text_of`.
         return None
-    if text is None or len(writer.optional) > MAX_FIELDS:
+    if len(writer.optional) > MAX_FIELDS:
         return None
     fields = (
         digest(path)[:_FIELD_LENGTH]
