@@ -65,6 +65,11 @@ def _delay(history, clean_up, claimed):
     lost = (claim.lost_run for claim in history.lost_claims if claim.lost_run)
     runs += [run for run in lost if run.job.key == clean_up.key]
     due = max([claimed, *(run.busy_until for run in runs if run.began < clean_up.began)])
+    # A cancel that follows an attempt's timeout ends the job only after the delay of its retry.
+    retried = [run.claim for run in runs if run.claim.action == "retry"]
+    due = max(
+        [due, *(c.settled + c.settlement.delay for c in retried if c.settled < clean_up.began)]
+    )
     ends = [each.recovered for each in history.troubles if each.began < clean_up.began]
     ends += [worker.exited for worker in history.workers if worker.ended < clean_up.began]
     due = max([due, *(end + VISIBILITY_S for end in ends)])

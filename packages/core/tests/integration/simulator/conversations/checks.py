@@ -10,7 +10,7 @@ from alkstore_core.support.stored_names import INBOX_PREFIX, STEP_PREFIX, UNREAD
 from simulator.check_logs import _BUGS
 
 from .changes import ROUND, SHORTER, change_of
-from .program import HAND_OVER, Talk, chain_of, successors
+from .program import HAND_OVER, Talk, chain_of, successors, unique_key
 
 
 class Message(NamedTuple):
@@ -24,6 +24,8 @@ class Message(NamedTuple):
     latest: float
     is_chained: bool = False
     """Whether it went through `ref.chain`, and so perhaps to a successor of `to`."""
+    may_start: bool = False
+    """Whether it went through `Call.send`, and so starts a job if `to` leaves it unread."""
 
     def __str__(self):
         return f"message {self.value!r} on {self.topic} to {self.to}"
@@ -70,6 +72,7 @@ def check_conversations(history, sent, clean_ups, records):
     _assign_clean_ups(history, clean_ups)
     yield from _fates(history, sent, records)
     yield from _set_aside(history, records)
+    yield from _passed_on(history, sent, records)
     dropped = dropped_messages(history, records)
     yield from _order(history, [each for each in sent if each.value not in dropped])
     for talk in history.jobs.values():
@@ -77,7 +80,7 @@ def check_conversations(history, sent, clean_ups, records):
         yield from _signals(history, talk, records)
         yield from _ending(history, talk)
     for claim in history.all_claims:
-        if claim.is_held and not _may_be_held(claim):
+        if claim.is_held and not _may_be_held(history, claim):
             yield "held", f"{history.jobs.get(claim.ref)} is {claim.settlement.error}"
     for worker in history.workers:
         for record in worker.records:
@@ -85,10 +88,13 @@ def check_conversations(history, sent, clean_ups, records):
                 yield f"log {record.event}", f"{worker} logged {record.exc_info[1]!r}"
 
 
-def _may_be_held(claim):
+def _may_be_held(history, claim):
     reason = claim.settlement.error
     is_shorter = change_of(claim.worker) == "shorten" and "before the saved" in reason
-    return is_shorter or "message has the wrong type" in reason
+    accepted = [each.name for each in history.jobs[claim.ref].signals if each.answer]
+    is_unread = any(f"has accepted signal {name!r}" in reason for name in accepted)
+    is_left = change_of(claim.worker) == "remove" and "would end with it" in reason
+    return is_shorter or is_unread or is_left or "message has the wrong type" in reason
 
 
 def _stored(history, records, prefix, *, signals=False):
@@ -119,6 +125,20 @@ def _set_aside(history, records):
             yield "lost message", f"{talk} has continued or closed, but left {value} unread"
 
 
+def _passed_on(history, sent, records):
+    """Check that a job which succeeds sets aside no message of `Call.send` for a topic it reads."""
+    keyed = {each.value for each in sent if each.may_start}
+    for talk, fields in _stored(history, records, UNREAD_PREFIX):
+        chain, value = chain_of(history, talk.key), fields["value"]
+        read = {
+            each.node["target"] for job in chain for each in job.receives.values() if each.message
+        }
+        has_succeeded = talk.state == "succeeded" and "+" in talk.key and not talk.cancels
+        is_due = has_succeeded and fields["state"] == "unread" and fields["topic"] in read
+        if is_due and value in keyed:
+            yield "unhandled message", f"{talk} has left {value} unread, and no job has got it"
+
+
 def _has_skipped(history, talk, receive, dropped):
     """Return whether a job has ended without a message that a later round had received."""
     if talk.state == "succeeded":
@@ -132,11 +152,12 @@ def _fates(history, sent, records):
     for talk in history.jobs.values():
         for at, each in talk.receives.items():
             if each.message and not (at >= ROUND and _has_skipped(history, talk, each, dropped)):
-                fates[talk.key, each.node["target"], each.message].append(f"{talk} at {at}")
+                key = unique_key(talk.key)  # A later chain can get what `Call.send` has sent.
+                fates[key, each.node["target"], each.message].append(f"{talk} at {at}")
                 if not each.is_handled and talk.state == "succeeded":
                     yield "lost in a race", f"{talk} took {each.message} at {at}, and dropped it"
     for talk, fields in _stored(history, records, UNREAD_PREFIX):
-        fates[talk.key, fields["topic"], fields["value"]].append(fields["state"])
+        fates[unique_key(talk.key), fields["topic"], fields["value"]].append(fields["state"])
     # A cancel can come between a checkpoint's commit and its return.
     interrupted = [
         fields.get("value")
@@ -144,7 +165,7 @@ def _fates(history, sent, records):
         if talk.state == "cancelled" and fields.get("kind") == "receive"
     ]
     for message in (each for each in sent if each.is_accepted):
-        found = fates.pop((message.to.key, message.topic, message.value), [])
+        found = fates.pop((unique_key(message.to.key), message.topic, message.value), [])
         if len(found) > 1:
             yield "repeated message", f"{message} went to {found}"
         elif not found and message.value not in interrupted:
@@ -159,6 +180,8 @@ def _order(history, sent):
     taken = defaultdict(lambda: math.inf, {each.message: each.ended for _, each in receives})
     due = [message for message in sent if message.is_due]
     for first, second in itertools.permutations(due, 2):
+        if second.may_start and not first.may_start and taken[first.value] == math.inf:
+            continue  # Only the second goes to the key's next job.
         if taken[second.value] < taken[first.value] and first.precedes(second):
             yield "reordered message", f"{second} has overtaken {first.value}"
     for (talk, each), message in itertools.product(receives, due):
@@ -211,7 +234,7 @@ def _successors_of(history, talk):
 def _assign_clean_ups(history, clean_ups):
     """Give each job its clean-ups. One set after `continue_with` is the successor's first."""
     for talk in history.jobs.values():
-        for lane in [lane for lane, named in talk.named.items() if HAND_OVER in named]:
+        for lane in [lane for lane, named in talk.named.items() if named.get(HAND_OVER)]:
             for successor in _successors_of(history, talk):
                 successor.named[lane][0] = [0]
     for each in (each for each in clean_ups if each.lane):

@@ -208,8 +208,7 @@ class Interpreter:
                 _handle(await self._block(self._task.get("body", []), "main"))
             if talk.number < successors(self._history, talk):
                 self._job.continue_with(self._worker.tasks[TALK].bind(talk.key, talk.number + 1))
-                for lane in ("main", "passed") if self._task.get("passes_clean_up") else ():
-                    await self._on_cancel({}, HAND_OVER, lane)
+                await self._hand_over()
             run.ending = "returned"
             self._world.reach("end", run)
         except Suspended:
@@ -224,6 +223,13 @@ class Interpreter:
         finally:
             run.ended = self._history.now()
             self._note(run.ending)
+
+    async def _hand_over(self):
+        """Pass on or end each clean-up, or the job would be held."""
+        names = (name for name in self._run.value if name.startswith(CLEAN_UP))
+        passed = ("main", "passed") if self._task.get("passes_clean_up") else ()
+        for lane in sorted({*(name.removeprefix(CLEAN_UP) for name in names), *passed}):
+            await self._on_cancel({"clears": lane not in passed}, HAND_OVER, lane)
 
     def _note(self, text):
         self._history.note(f"{self._worker}: {self._talk} {text}")

@@ -77,7 +77,8 @@ class RepeatingEvents(Events):
             if event.get("tx") != "rollback":
                 talk = await self._receiver(ref.id, f"{key}+{value}")
                 if all(each.value != value for each in self.sent):
-                    self.sent.append(Message(talk, topic, value, True, began, history.now()))
+                    message = Message(talk, topic, value, True, began, history.now())
+                    self.sent.append(message._replace(may_start=value not in self._asked))
 
         async def twice():
             if event.get("asks"):

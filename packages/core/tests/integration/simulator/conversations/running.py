@@ -336,7 +336,7 @@ class _Events(RepeatingEvents):
         """Roll back, redrive, discard and send until no job is left."""
         world, history = self._world, self._history
         await self.calm_down()
-        if any(change_of(worker) == "shorten" for worker in world.workers):
+        if any(change_of(worker) in {"shorten", "remove"} for worker in world.workers):
             await self.apply({"do": "deploy", "version": 1, "after": 5})
             await self.calm_down()
         began = history.now()
