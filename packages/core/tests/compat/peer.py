@@ -66,7 +66,9 @@ class Peer:
 
         async def work():
             before, _ = await job.parallel(
-                "both", lambda: self._call(label, then), lambda: job.map("each", item, "ab")
+                "both",
+                lambda: job.step("before", self._call, label, then),
+                lambda: job.map("each", item, "ab"),
             )
             return before
 

@@ -20,13 +20,14 @@ pytestmark = each_recording("forks")
 
 AT_ONCE = ("at signal", "at fail", "unnoticed", "finished")
 """The label suffixes of the workflows that can finish while the recorded waits last."""
+HELD = ("swapped functions", "typed items", "items change order", "argument changes")
 
 
 class Corrected(Forks):
-    """The corrections that the holds ask for, where a replay has other items or functions."""
+    """The corrections that the holds ask for, where a replay has other items or calls."""
 
     async def _deployed(self, label: str, plan: str) -> str:
-        current_job().changed("map")
+        current_job().changed("map", "*varying")
         return await super()._deployed(label, plan)
 
     async def _swapped(self, label, plans):
@@ -68,7 +69,7 @@ async def test_old_map_parallel_and_race_calls_read_the_same(release, engine, st
 async def test_old_map_parallel_and_race_calls_are_finished(release, engine, store, clock, deploy):
     """A worker of an earlier release was killed in the middle of workflows that use `map`,
     `parallel` and `race`. A current worker brings each workflow to its expected outcome, and
-    repeats no step whose result was saved. Those whose items or functions now differ are held
+    repeats no step whose result was saved. Those whose items or calls now differ are held
     until their code is corrected.
     """
     flows, fleet = Forks(store, deploy=deploy), Fleet(store)
@@ -95,7 +96,7 @@ async def test_old_map_parallel_and_race_calls_are_finished(release, engine, sto
     async with flows.working():
         found = await outcomes(flows, clock, refs, may_be_held=True)
     held = {label: refs[label] for label in found if is_hold(found[label])}
-    assert {"swapped functions", "typed items", "items change order"} == held.keys()
+    assert set(HELD) == held.keys()
     corrected = Corrected(store)
     corrected.effects = flows.effects
     found |= await end_holds(corrected, clock, held)

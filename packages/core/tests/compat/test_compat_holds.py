@@ -69,7 +69,9 @@ async def test_old_held_jobs_stay_held_after_an_unrelated_deploy(store, recorded
     async with flows.working():
         await eventually(clock, progress, (set(UNTIL_A_DEPLOY), set(recorded["held"])))
     errors = await held(store, refs)
-    assert {} == {label: errors[label] for label in REASONS if REASONS[label] not in errors[label]}
+    # The current code compares arguments by default, and so holds these two sooner.
+    reasons = REASONS | dict.fromkeys(("loop", "value"), "its arguments differ")
+    assert {} == {label: errors[label] for label in reasons if reasons[label] not in errors[label]}
     assert (set(UNTIL_A_DEPLOY), []) == (flows.replayed, flows.effects)
 
 
