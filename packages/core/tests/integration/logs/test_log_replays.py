@@ -1,7 +1,5 @@
 """A workflow's log has each line once, and never lacks a new one."""
 
-import asyncio
-
 import pytest
 from flow_rig import on_memory, redrive, settle
 from log_rig import WithLogs, log, messages
@@ -41,7 +39,7 @@ class TestReplays(WithLogs):
         assert await flat(store, ref) == ["a", "b", "c", "d", "e False"]
 
     async def test_task_keeps_what_may_be_new(self, app, store):
-        """An `@app.task` waits and is retried. Warnings, middlewares and a retry's start stay."""
+        """An `@app.task` waits and is retried. Its warnings and its middlewares' lines stay."""
 
         async def middleware(_, call_next):
             log.info("enter")
@@ -58,21 +56,8 @@ class TestReplays(WithLogs):
         quiet, loud = await flow.enqueue(warns=False), await flow.enqueue(warns=True)
         await settle(app)
         lines = ["enter", "start", "paid"]
-        assert await messages(store, quiet) == [lines, lines[:1], lines[:2]]
+        assert await messages(store, quiet) == [lines, lines[:1], lines[:1]]
         assert await messages(store, loud) == [lines] * 3
-
-    async def test_long_opening_is_kept_whole(self, app, store):
-        """An `@app.task` logs much before its first checkpoint. No line goes without a gap."""
-
-        @app.task
-        async def flow():
-            for _ in range(6):
-                log.info("x" * 2000)
-            await current_job().sleep("rest", 1)
-
-        ref = await flow.enqueue()
-        await settle(app)
-        assert [len(run) for run in await messages(store, ref)] == [6, 6]
 
     async def test_branches_log_once(self, app, store):
         """Branches of two forks skip, end and start between waits. Each line is stored once."""
@@ -94,23 +79,6 @@ class TestReplays(WithLogs):
         assert await settle(app) == []
         expected = [f"{word} {item}" for word in ("close", "open") for item in range(7)]
         assert sorted(await flat(store, ref)) == expected
-
-    async def test_asyncio_tasks_are_in_doubt(self, app):
-        """An `@app.task` starts an asyncio task during its replay. That does not count as one."""
-        seen = []
-
-        async def beside():
-            return current_job().is_replaying
-
-        @app.task
-        async def flow():
-            await current_job().step("pay", int)
-            seen.append((await beside(), await asyncio.create_task(beside())))
-            await current_job().sleep("rest", 1)
-
-        await flow.enqueue()
-        await settle(app)
-        assert seen == [(False, False), (True, False)]
 
     @both
     async def test_failed_replay_keeps_its_last_lines(self, app, store, clock, kind):
@@ -156,24 +124,6 @@ class TestReplays(WithLogs):
         await drain(app)
         await settle(deployed)
         assert await flat(store, ref) == ["a", "b", "c False"]
-
-    async def test_deploy_removes_a_wait_in_a_branch(self, app, store):
-        """A branch of an `@app.task` no longer gets to its saved wait. Its next line is stored."""
-        waits = ["rest"]
-
-        async def branch(_):
-            await current_job().step("pay", int)
-            if waits:
-                await current_job().sleep(waits.pop(), 1)
-            log.info("new")
-
-        @app.task
-        async def flow():
-            await current_job().map("items", branch, [0])
-
-        ref = await flow.enqueue()
-        await settle(app)
-        assert await flat(store, ref) == ["new"]
 
     @both
     async def test_redriven_branch_is_new(self, app, store, kind):

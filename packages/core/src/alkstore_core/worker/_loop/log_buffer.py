@@ -44,7 +44,7 @@ class LogBuffer:
         self._lock, self._process = _Lock(), os.getpid()
         self._head: list[bytes] = []
         self._tail: deque[bytes] = deque()
-        self._head_size = self._tail_size = self._omitted = self._confirmed = 0
+        self._head_size = self._tail_size = self._omitted = 0
         self.replayed: deque[bytes] = deque(maxlen=REPLAYED_LINES)
         """The latest lines of a replay, which are left out because an earlier run logged them."""
 
@@ -73,21 +73,6 @@ class LogBuffer:
         """Record the run's current call stacks."""
         if stacks and stacks != self.stacks:
             self.stacks, self.has_changed = stacks, True
-
-    def confirm(self) -> None:
-        """Protect the lines so far, so that `mark_replayed` does not remove them."""
-        self._confirmed = len(self._head)
-
-    def mark_replayed(self) -> None:
-        """Move the lines since `confirm` to `replayed`, unless the log is already stored or long.
-
-        An `@app.task` job finds out only at its first checkpoint that it is replaying.
-        """
-        with self._lock:
-            if not (self.key or self._tail):
-                self.replayed.extend(self._head[self._confirmed :])
-                del self._head[self._confirmed :]
-                self._head_size = sum(map(len, self._head))
 
     def keep_replayed(self) -> None:
         """Keep the last replayed lines after all, because the replay has not reached its end."""

@@ -56,8 +56,6 @@ def _capture(record: logging.LogRecord) -> None:
         if log.replayed:
             attempt.check_replay()
         log.add(line)
-        if is_warning:
-            log.confirm()
     except _ERRORS:
         return  # A record that lacks the standard attributes must not fail the job.
 
