@@ -107,9 +107,10 @@ async def test_attempts_stay_in_order_after_an_immediate_redrive(app, store, clo
 
     @app.task(name="pay")
     async def pay() -> None:
-        await clock.advance(2)
         if errors:
+            await clock.advance(2)
             raise errors.pop()
+        await current_job().step("work", clock.advance, 2)
         await current_job().sleep("pause", 5)
 
     for _ in range(8):
@@ -119,7 +120,7 @@ async def test_attempts_stay_in_order_after_an_immediate_redrive(app, store, clo
     assert await store.queue("pay").redrive(9) == 10
     await drain(app, advance=True)
     attempts = [each for each in await events(store, ref) if each[0] == "attempt 1"]
-    assert attempts == [("attempt 1", "failed", 0, 2), ("attempt 1", "succeeded", 2, 11)]
+    assert attempts == [("attempt 1", "failed", 0, 2), ("attempt 1", "succeeded", 2, 9)]
 
 
 async def test_an_attempt_whose_error_has_expired_is_shown_as_unknown(store, clock):

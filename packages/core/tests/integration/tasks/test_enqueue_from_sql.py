@@ -211,7 +211,7 @@ async def test_inserted_job_equals_one_from_alkstore_enqueue(client, store, url)
     @app.task(name="t", queue="q", priority=7, keep_result=600, **options)
     async def task(n: int) -> int:
         seen.append(job := current_job().job)
-        doubled = await current_job().step("double", lambda: 2 * n * job.attempts)
+        doubled = await current_job().step("double", lambda: 2 * n * current_job().attempt)
         if job.attempts == 1:
             raise ValueError("once")
         return doubled

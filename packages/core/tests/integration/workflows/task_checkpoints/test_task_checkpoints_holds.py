@@ -4,9 +4,11 @@ import asyncio
 import contextlib
 import logging
 
+import django.db
 import pytest
 from deployment_rig import Deployment, assert_held
 from flow_rig import on_memory
+from join_clients import connect
 from sqlalchemy import create_engine, text
 
 from alkstore_core import Fail, TaskFailed
@@ -199,6 +201,24 @@ class TestWrites:
 
         await site.start(plain if kind == "plain" else body, "task")
         assert_held(await site.go(), "would repeat INSERT INTO ledger")
+        assert rows(engine) == 1
+
+    @pytest.mark.drivers
+    async def test_a_wait_does_not_repeat_a_write_through_django(
+        self, site, engine, path, monkeypatch
+    ):
+        """The write comes before the first checkpoint."""
+
+        def body(job):
+            with contextlib.closing(default.copy()) as connection:
+                connection.cursor().execute(INSERT.text)
+            job.wait_for_sync("go")
+
+        monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
+        async with connect("django-sqlite3", path):
+            default = django.db.connections["default"]
+            await site.start(body, "task")
+            assert_held(await site.go(), "would repeat INSERT INTO ledger")
         assert rows(engine) == 1
 
     async def test_writes_that_no_wait_repeats_are_allowed(self, site, engine):
