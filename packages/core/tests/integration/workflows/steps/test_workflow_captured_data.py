@@ -167,7 +167,7 @@ async def test_a_step_that_release_1_0_has_saved_is_not_compared(site, store):
 
 async def test_healthy_closures_are_not_held(site):
     """They use loop variables, an accumulator, clients, and state that outlives the run."""
-    runs, cache, order = 0, {}, Order()
+    runs, cache, site.order = 0, {}, Order()
 
     async def body(job):
         nonlocal runs
@@ -182,11 +182,22 @@ async def test_healthy_closures_are_not_held(site):
         await job.step("opaque", lambda: lock.locked() or bool(job))
         await job.step("factory", _via_helper([runs]))
         await job.step("unset", lambda: client or runs)
-        await order.pay(job)
+        await site.order.pay(job)
         return seen
 
     await site.start(body, replay=True)
     assert await site.result() == [0, 2, 8]
+
+
+async def test_a_captured_orm_object_is_not_read(site):
+    """Its fields differ in each run, like those of a row that was loaded again."""
+    mapped = dataclasses.make_dataclass("Row", [("id", int)], namespace={"_sa_class_manager": None})
+
+    async def body(job):
+        row = mapped(site.do(len(site.effects)))
+        await job.step("use", lambda: bool(row))
+
+    assert (await site.start(body, replay=True)).state == "succeeded"
 
 
 async def test_a_client_that_a_step_creates_is_no_change(store):

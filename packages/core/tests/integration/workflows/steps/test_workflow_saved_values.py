@@ -13,6 +13,8 @@ from flow_rig import on_memory
 
 from alkstore_core._codec.descriptions import add_zones
 from alkstore_core._codec.unset import restore_unset, unset_fields
+from alkstore_core._job_records import layout
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain
@@ -156,6 +158,18 @@ async def test_an_added_field_is_stored_before_the_next_step(site):
         await site.run()
         assert len(site.handled) == 1
     assert ((await site.go()).state, len(site.effects)) == ("succeeded", 2)
+
+
+@on_memory
+async def test_defaults_of_an_earlier_outcome_are_ignored(site, store):
+    """A redrive can replace the outcome of a `gather`, but not the record of its defaults."""
+    shop = Shop(site, "child")
+    await shop.deploy(order_class())
+    stale = {"name": "get", "kind": "call", "of": "other", "value": [{"orders": [{"cents": 9}]}]}
+    write = record(layout.step(site.ref.id, "get", "completed"), stale, 60, site.ref.id)
+    assert await Records(store).replace(None, write)
+    await shop.deploy(order_class("id"))
+    assert [each["cents"] for each in site.effects] == [5, 5]
 
 
 @on_memory
