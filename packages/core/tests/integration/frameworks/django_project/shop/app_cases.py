@@ -25,6 +25,7 @@ def diary(count: int) -> None:
     job.on_cancel(write.bind("closed"))
     job.call_sync("write", write.bind(job.receive_sync("entries", str)))
     job.continue_with(diary.bind(count + 1))
+    job.on_cancel(write.bind("closed"))
 
 
 @app.task
