@@ -38,6 +38,11 @@ CHANGES = [
         "They are plain named tuples now, so their later attributes have become fields.",
     ),
     Change(
+        "calls",
+        (r"(step|unannotated step|child): datetime in zone\n",),
+        "The values of steps and children keep their time zones.",
+    ),
+    Change(
         "django",
         (r"loggers: lost \S+\._",),
         "Loggers are no longer named after private modules.",
