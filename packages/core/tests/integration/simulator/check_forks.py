@@ -3,7 +3,7 @@
 import itertools
 import math
 
-from .model import branches_of, forks_around, retry_delays, signal_of, walk
+from .model import branches_of, forks_around, has_asyncio_tasks, retry_delays, signal_of
 from .workflow import Workflow
 
 
@@ -15,8 +15,7 @@ def check_forks(history):
             checks = [_concurrency, _joins, _losers, _arguments]
             if history.is_sound(run.claim) and not run.is_disturbed:
                 # Beside an asyncio task, a step's retry waits until the running steps have ended.
-                has_tasks = any(node["do"] == "parallel" for node, _ in walk(workflow.body))
-                checks += [] if has_tasks else [_live_waits, _suspension]
+                checks += [] if has_asyncio_tasks(workflow.body) else [_live_waits, _suspension]
             for check in checks if run.entered else ():
                 for problem in check(workflow, run):
                     yield f"branch {check.__name__[1:]}", f"{job} {problem}"

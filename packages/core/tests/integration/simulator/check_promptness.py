@@ -25,7 +25,7 @@ from alkstore_core.support.stored_names import (
 
 from .check_logs import was_rejected_check
 from .history import SNAPSHOT_S
-from .model import RATES, find, forks_around, retry_delays, signal_of
+from .model import RATES, find, forks_around, has_asyncio_tasks, retry_delays, signal_of
 
 POLL_S = 1
 """How long a worker may take to notice a due job, a free limit or the end of a pause."""
@@ -160,6 +160,9 @@ class _Moment:
                 waits = (name for name in self._with_room(run) if not self._has_lost(run, name))
                 waits = (name for name in waits if not self._awaits_turn(run, name))
                 slacks = [self._checkpoint(run, name) for name in waits]
+                if has_asyncio_tasks(self._history.body(run.job)):
+                    # The retry of one step suspends the other asyncio tasks too.
+                    slacks = [each for each in slacks if each is not None] or [None]
                 if None not in slacks:
                     yield max([*slacks, self._handover(ref)])
             elif (claim and claim.run) or row["run_at"] - row["created_at"] < 80_000:

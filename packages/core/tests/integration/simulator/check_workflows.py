@@ -9,6 +9,7 @@ from .model import (
     are_concurrent,
     enclosing,
     forks_around,
+    has_asyncio_tasks,
     stored_name,
     walk,
 )
@@ -154,6 +155,8 @@ def _redrives(workflow):
             or (fork["style"] == "race" and not _is_named(workflow, name, redrive))
             for fork, _, _ in forks_around(workflow.body, name)
         )
+        # Another asyncio task's checkpoint may have acted on any failure that was not raised.
+        is_caught |= has_asyncio_tasks(workflow.body) and not _is_named(workflow, name, redrive)
         is_caught |= _went_on(workflow, name, before[-1])
         if is_caught or kind not in {"step", "transaction", "children"}:
             continue

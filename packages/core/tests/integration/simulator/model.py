@@ -104,6 +104,11 @@ def stored_name(nodes, name):
     return prefix + (name if in_loop or node["do"] == "wait" else node["name"])
 
 
+def has_asyncio_tasks(nodes):
+    """Return whether a body runs steps in other asyncio tasks."""
+    return any(node["do"] == "parallel" for node, _ in walk(nodes))
+
+
 def signal_of(node, name):
     """Return the name of the signal that a wait takes."""
     return node.get("signal", name)
