@@ -199,16 +199,12 @@ async def test_the_timers_of_asyncio_and_anyio_are_recognized():
 
     @contextlib.contextmanager
     def reporting(expected):
-        rules = Mock()
-        rules.on_timer.side_effect = lambda _job, _kind, start, *args, **named: start(
-            *args, **named
-        )
-        token = running_job.set(Mock(rules=rules))
+        token = running_job.set(attempt := Mock())
         try:
             yield
         finally:
             running_job.reset(token)
-        assert {expected} == {call.args[1] for call in rules.on_timer.call_args_list}
+        assert {expected} == {call.args[0] for call in attempt.note_timer.call_args_list}
 
     loop = asyncio.get_running_loop()
     with tracking(loop):

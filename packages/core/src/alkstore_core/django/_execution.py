@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import dataclasses
 import functools
@@ -9,6 +10,7 @@ import inspect
 import time
 from typing import TYPE_CHECKING, Any
 
+from alkstore_core._attempts.calls import tracking_threads
 from alkstore_core._attempts.decision import describe, ending_of
 from alkstore_core._attempts.groups import decisive
 from alkstore_core._attempts.stacks import watch_coroutine
@@ -70,7 +72,7 @@ def run_task(call: dict[str, Any]) -> Any:
     task_started.send_robust(type(backend), task_result=result)
     context = (TaskContext(task_result=result),) if task.takes_context else ()
     try:
-        task = _sampled(task)
+        task = _watched(task)
         value = as_json(call_around(lambda: task.call(*context, *result.args, **result.kwargs)))
     except BaseException as error:
         if isinstance(leaf := decisive(error), Snooze):
@@ -108,19 +110,21 @@ def _save_success(attempt: JobContext, save: Callable[..., Any], value: Any) -> 
     return result
 
 
-def _sampled(task: Any) -> Any:
-    """Return a task whose stack the worker can sample, although `Task.call` hides a coroutine.
+def _watched(task: Any) -> Any:
+    """Return a task whose stack and threads the worker sees, although `Task.call` has its own loop.
 
-    A patched `call` would notice the copy, so only a job that keeps its log gets one.
+    A test's patch of `call` would notice the copy, so only a job that needs it gets one.
     """
     attempt: Any = logging_job()
-    if attempt is None or attempt.run.log is None or not inspect.iscoroutinefunction(task.func):
+    keeps_log = attempt is not None and attempt.run.log is not None
+    if not (inspect.iscoroutinefunction(task.func) and (keeps_log or in_worker())):
         return task
 
     @functools.wraps(task.func)
     async def watched(*args: Any, **kwargs: Any) -> Any:
-        watch_coroutine(work := task.func(*args, **kwargs))
-        return await work
+        with tracking_threads(asyncio.get_running_loop()):
+            watch_coroutine(work := task.func(*args, **kwargs))
+            return await work
 
     # `copy` and `replace` would validate the copy, which declares it in the place of the task.
     clone = object.__new__(type(task))

@@ -34,3 +34,42 @@ def test_a_patched_call_runs_for_an_async_task(tmp_path):
     """A test or a tracer replaces the method. It gets the task itself, and decides the result."""
     env = environment_for({"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"})
     subprocess.run([sys.executable, "-c", PROGRAM], cwd=tmp_path, env=env, check=True)
+
+
+IN_WORKER = """
+import asyncio, threading
+from concurrent.futures import ThreadPoolExecutor
+import django
+from django.core.management import call_command
+
+django.setup()
+call_command("migrate", verbosity=0)
+from alkstore_core import Retry
+from shop.api import tasks
+
+events, retried = [], threading.Event()
+
+def slow():
+    retried.wait(2)
+    events.append("returned")
+
+@tasks.task
+async def work():
+    events.append("started")
+    if len(events) == 1:
+        call = asyncio.get_running_loop().run_in_executor(ThreadPoolExecutor(), slow)
+        await asyncio.wait([call], timeout=0.05)
+        raise Retry(delay=0)
+    retried.set()
+
+work.enqueue()
+call_command("alkstore", "worker", "--burst")
+assert events == ["started", "returned", "started"], events
+"""
+
+
+@pytest.mark.slow
+def test_the_retry_of_an_async_task_waits_for_its_executor_call(tmp_path):
+    """`Task.call` runs the function on another event loop than the worker's."""
+    env = environment_for({"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"})
+    subprocess.run([sys.executable, "-c", IN_WORKER], cwd=tmp_path, env=env, check=True)

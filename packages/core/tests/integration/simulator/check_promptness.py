@@ -157,18 +157,22 @@ class _Moment:
             if self._may_lose_wakes:
                 yield min(left, RECOVERY_S)
             if run and run.ending == "suspended" and not was_rejected_check(self._history, run):
-                waits = (name for name in self._with_room(run) if not self._has_lost(run, name))
-                waits = (name for name in waits if not self._awaits_turn(run, name))
-                slacks = [self._checkpoint(run, name) for name in waits]
-                if has_asyncio_tasks(self._history.body(run.job)):
-                    # The retry of one step suspends the other asyncio tasks too.
-                    slacks = [each for each in slacks if each is not None] or [None]
+                slacks = self._slacks(run)
                 if None not in slacks:
                     yield max([*slacks, self._handover(ref)])
             elif (claim and claim.run) or row["run_at"] - row["created_at"] < 80_000:
                 yield 0
             elif self._handover(ref):
                 yield RECOVERY_S
+
+    def _slacks(self, run):
+        """Return the slack of each wait of a suspended run, which is `None` once it has ended."""
+        waits = (name for name in self._with_room(run) if not self._has_lost(run, name))
+        slacks = [self._checkpoint(run, name) for name in waits if not self._awaits_turn(run, name)]
+        if has_asyncio_tasks(self._history.body(run.job)):
+            # The retry of one step suspends the other asyncio tasks too.
+            return [each for each in slacks if each is not None] or [None]
+        return slacks
 
     def _awaits_turn(self, run, name):
         """Return whether a saved checkpoint waits for the retries of a step that is before it."""

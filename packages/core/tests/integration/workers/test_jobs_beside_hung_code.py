@@ -11,7 +11,7 @@ from waiting import until
 
 from alkstore_core import App, Fail, JobHandle, QueueOpts, StopToken, current_job
 from alkstore_core._app.activity import Activity
-from alkstore_core.worker._loop.calls import POLL_S
+from alkstore_core._attempts.calls import POLL_S
 from alkstore_core.worker._tasks import thread_limit
 
 pytestmark = on_memory
@@ -131,6 +131,22 @@ async def test_a_hung_step_waits_for_the_other_branches(app, store, clock, hang,
         assert activity.stuck() == []
         paid.set()
         await until(activity.stuck)
+
+
+async def test_a_step_that_has_only_lost_its_claim(app, store, clock, hang, caplog):
+    """It keeps its process, because a new one would claim the job and run the step beside it."""
+
+    @app.workflow(name="flow", visibility_timeout=CLAIM_S)
+    async def flow() -> None:
+        await current_job().step("long", hang)
+
+    await flow.enqueue()
+    async with observed(app, store, hang) as activity:
+        await until(lambda: hang.starts)
+        await clock.advance(3600)
+        await until(lambda: "no heartbeat succeeded" in caplog.text)
+        await pass_time(clock, 2 * CLAIM_S)
+        assert (activity.stuck(), hang.starts) == ([], 1)
 
 
 async def test_a_step_that_waits_for_a_hung_steps_thread(app, store, clock, hang, monkeypatch):

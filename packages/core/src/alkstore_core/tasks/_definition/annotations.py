@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, ParamSpecArgs, ParamSpecKwargs, Ty
 
 from alkstore_core._codec.fields import SCALARS, has_fields
 from alkstore_core._codec.ignored import may_ignore, warn_of_ignored
+from alkstore_core._codec.jsontree import encoder_for
 from alkstore_core._codec.mismatch import explain
 from alkstore_core._codec.quoted_classes import has_quoted_class, ignores_quoted
 from alkstore_core._codec.structuring import structure_value
@@ -37,6 +38,7 @@ else:
     signature_of = inspect.signature
 
 _UNRESOLVED: Final = object()
+_LOOSE_DICT: Final = dict, dict[str, Any]
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 _returns: weakref.WeakKeyDictionary[Any, ValueCodec] = weakref.WeakKeyDictionary()
@@ -125,8 +127,14 @@ class ValueCodec:
             InvalidArgument: The text is too long to store.
 
         """
-        exact = type(value) is self._type and self._type in SCALARS
-        return encode_stored(value if exact else self.to_json(value)).decode()
+        kind, declared = type(value), self.type
+        if kind is declared and kind in SCALARS:
+            return encode_stored(value).decode()
+        is_untyped = declared is Any or kind is declared or (kind, declared) == _LOOSE_DICT
+        if is_untyped and encoder_for(value):  # Plain JSON needs no conversion and no check.
+            with contextlib.suppress(CodecError):  # `to_json` explains it better.
+                return encode_stored(value).decode()
+        return encode_stored(self.to_json(value)).decode()
 
     def to_json(self, value: object, name: str = "value") -> Any:
         """Convert a value to JSON types. Error messages refer to the value as `name`."""

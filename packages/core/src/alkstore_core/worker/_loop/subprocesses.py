@@ -11,14 +11,14 @@ import contextlib
 import functools
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.worker._loop.calls import CALLS
+from alkstore_core._attempts.calls import CALLS
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     import psutil
 
-    from alkstore_core.worker._loop.calls import Calls
+    from alkstore_core._attempts.calls import Calls
 
 
 class Subprocess:

@@ -56,6 +56,10 @@ class Watch:
         if (kind not in LEAVES or kind is bytearray) and text != kind.__name__:
             self.before[name] = CellType(value), _State(_snapshot(value), hash(text))
 
+    def is_built_in(self) -> bool:
+        """Return whether the data has only built-in types, and so no class with fields."""
+        return all(state.snapshot is not None for _, state in self.before.values())
+
     def changed(self) -> list[str]:
         """Return the names of the values that differ now. A new client is not a difference."""
         names = []
