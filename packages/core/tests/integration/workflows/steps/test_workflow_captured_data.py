@@ -28,6 +28,10 @@ class Order:
 
     total: int = 100
 
+    def discount(self) -> None:
+        """Change the order in place."""
+        self.total -= 20
+
     async def pay(self, job):
         """Count the runs, and capture `self` in a step."""
         self.total += 1
@@ -265,6 +269,31 @@ async def test_a_replay_without_the_change_is_held(site, change):
     assert (await site.start(checkout(site, change))).last_error is None
     assert_held(await site.go(), change, "changed during the call")
     assert site.effects == []
+
+
+@pytest.mark.parametrize("decorator", ["workflow", "task"])
+@pytest.mark.parametrize("source", ["argument", "step", "replayed step", "client"])
+async def test_a_method_that_changes_its_object(store, decorator, source):
+    """The job is held if every run decodes that object anew. A client may count its calls."""
+    app, client = App(store), Order()
+
+    def load() -> dict[str, list[Order]]:
+        return {"orders": [Order()]}
+
+    @getattr(app, decorator)(name="flow")
+    async def flow(given: Order) -> None:
+        job = current_job()
+        loaded = (await job.step("load", load))["orders"][0]
+        if source == "replayed step":
+            await job.sleep("first", 1)
+        await job.step("cut", {"argument": given, "client": client}.get(source, loaded).discount)
+        await job.sleep("nap", 1)
+
+    ref = await flow.enqueue(Order())
+    await drain(app, advance=True, replay=False, collect_errors=True)
+    error = (await ref.status()).last_error or ""
+    assert ("its method's object changed during the call" in error) == (source != "client")
+    assert bool(error) == (source != "client")
 
 
 async def test_the_advice_for_a_change_gives_the_right_charge(site):
