@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import dataclasses
 import functools
@@ -10,7 +9,6 @@ import inspect
 import time
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._attempts.calls import tracking_threads
 from alkstore_core._attempts.decision import describe, ending_of
 from alkstore_core._attempts.groups import decisive
 from alkstore_core._attempts.stacks import watch_coroutine
@@ -30,7 +28,6 @@ from alkstore_core.django._results import (
 )
 from alkstore_core.django._tasks_api import InvalidTask, TaskContext, task_finished, task_started
 from alkstore_core.errors import CodecError, DatabaseError
-from alkstore_core.tasks._running.log_fields import logging_job
 from alkstore_core.tasks._running.once import stopping_after_loss
 from alkstore_core.tasks._running.undecodable import undecodable
 from alkstore_core.tasks._stores.stores import call_sync
@@ -72,7 +69,7 @@ def run_task(call: dict[str, Any]) -> Any:
     task_started.send_robust(type(backend), task_result=result)
     context = (TaskContext(task_result=result),) if task.takes_context else ()
     try:
-        task = _watched(task)
+        task = _watched(task, attempt)
         value = as_json(call_around(lambda: task.call(*context, *result.args, **result.kwargs)))
     except BaseException as error:
         if isinstance(leaf := decisive(error), Snooze):
@@ -110,21 +107,17 @@ def _save_success(attempt: JobContext, save: Callable[..., Any], value: Any) -> 
     return result
 
 
-def _watched(task: Any) -> Any:
-    """Return a task whose stack and threads the worker sees, although `Task.call` has its own loop.
-
-    A test's patch of `call` would notice the copy, so only a job that needs it gets one.
-    """
-    attempt: Any = logging_job()
-    keeps_log = attempt is not None and attempt.run.log is not None
-    if not (inspect.iscoroutinefunction(task.func) and (keeps_log or in_worker())):
+def _watched(task: Any, attempt: JobContext) -> Any:
+    """Return a task whose coroutine the worker follows, although `Task.call` hides it."""
+    attempt.function = task.func
+    # In eager mode, a test's patch of `call` would notice the copy.
+    if not inspect.iscoroutinefunction(task.func) or task.get_backend().app._is_eager:  # noqa: SLF001
         return task
 
     @functools.wraps(task.func)
     async def watched(*args: Any, **kwargs: Any) -> Any:
-        with tracking_threads(asyncio.get_running_loop()):
-            watch_coroutine(work := task.func(*args, **kwargs))
-            return await work
+        watch_coroutine(work := task.func(*args, **kwargs))
+        return await attempt.follow_on_own_loop(lambda: work)
 
     # `copy` and `replace` would validate the copy, which declares it in the place of the task.
     clone = object.__new__(type(task))

@@ -73,3 +73,55 @@ def test_the_retry_of_an_async_task_waits_for_its_executor_call(tmp_path):
     """`Task.call` runs the function on another event loop than the worker's."""
     env = environment_for({"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"})
     subprocess.run([sys.executable, "-c", IN_WORKER], cwd=tmp_path, env=env, check=True)
+
+
+WAITING = """
+import asyncio
+import django
+from django.core.management import call_command
+
+django.setup()
+call_command("migrate", verbosity=0)
+from alkstore_core import current_job
+from shop.api import tasks
+
+done, names = [], ["ada"]
+
+@tasks.task
+async def healthy():
+    await current_job().step("first", int)
+    await current_job().wait_for("go")
+    done.append("healthy")
+
+@tasks.task
+async def awaiting():
+    await asyncio.sleep(0.01)
+    await current_job().wait_for("go")
+    done.append("awaiting")
+
+@tasks.task
+def capturing():
+    name = names[-1]
+
+    def mail():
+        return name
+
+    current_job().step_sync("mail", mail)
+    current_job().wait_for_sync("go")
+    done.append("capturing")
+
+results = [each.enqueue() for each in (healthy, awaiting, capturing)]
+call_command("alkstore", "worker", "--burst")
+names.append("bob")
+for each in results:
+    assert healthy.get_backend().app.ref(each.id).signal_sync("go")
+call_command("alkstore", "worker", "--burst")
+assert done == ["healthy"], done
+"""
+
+
+@pytest.mark.slow
+def test_checkpoints_follow_the_applications_function(tmp_path):
+    """An async task may wait. It is held for another `await`, as is one that captures new data."""
+    env = environment_for({"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"})
+    subprocess.run([sys.executable, "-c", WAITING], cwd=tmp_path, env=env, check=True)

@@ -14,7 +14,6 @@ from alkstore_core.support.stored_names import CHECKPOINTING_PREFIX
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
-    from alkstore_core.spi import Settlement
     from alkstore_core.worker._loop.state import Run
 
 
@@ -31,14 +30,15 @@ class CheckpointingTasks:
             self._stored.add(each.key.removeprefix(CHECKPOINTING_PREFIX))
         self.names |= self._stored
 
-    def with_name(self, name: str, settlement: Settlement) -> Settlement:
-        """Add a task that has entered a checkpoint, and store its name with a job's outcome."""
-        if name in self._stored:
-            return settlement
+    def is_stored(self, name: str) -> bool:
+        """Return whether this worker knows that a task's name is stored."""
+        return name in self._stored
+
+    async def store(self, name: str, records: Records) -> None:
+        """Store a task's name. Call this before its job saves a checkpoint."""
+        await (await records.writer()).add_records((record(CHECKPOINTING_PREFIX + name, None),))
         self.names.add(name)
         self._stored.add(name)
-        write = record(CHECKPOINTING_PREFIX + name, None)
-        return settlement._replace(records=(*settlement.records, write))
 
     async def refresh(self, records: Records, runs: list[Run]) -> None:
         """Add the tasks of these jobs, if another worker has stored their names since `load`.

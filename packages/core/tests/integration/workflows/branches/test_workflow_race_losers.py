@@ -8,6 +8,7 @@ import pytest
 from flow_rig import engine_independent, on_memory, redrive
 
 from alkstore_core import Fail
+from alkstore_core._store.records import Records
 from alkstore_core.worker._tasks.workflows.engine.forks.branches import ForkBranch
 
 
@@ -262,3 +263,20 @@ async def test_messages_in_a_forks_result_return_if_the_loser_passes_them_on(sit
     await site.run()
     await finish(site)
     assert await site.result() == [7]
+
+
+async def test_the_copy_of_a_message_ends_with_its_job(site):
+    """It would keep the arguments of the call that has sent the message."""
+
+    async def body(job):
+        await job.race("r", got=lambda: job.receive("in", int), due=lambda: job.wait_for("never"))
+        await job.wait_for("go")
+
+    async def copies():
+        return [e async for e in Records(site.store).scan("step/") if "/taken-" in e.key]
+
+    await site.start(body)
+    assert await site.ref.send("in", 1)
+    await site.run()
+    assert await copies()
+    assert ((await site.go()).state, await copies()) == ("succeeded", [])

@@ -163,3 +163,22 @@ async def test_a_job_does_not_continue_while_its_signal_is_uncommitted(site, sto
 async def drained(site):
     """Run what is due."""
     await drain(site.app)
+
+
+@on_memory
+async def test_the_signal_of_a_removed_wait_does_not_hold_the_job(site):
+    """The job has read it before a deploy removed that wait and declared so."""
+
+    def approval(*, asks):
+        async def body(job):
+            await job.wait_for("approve") if asks else job.changed("approve")
+            await job.wait_for("go")
+            job.continue_with(site.child.bind("next"))
+
+        return body
+
+    await site.start(approval(asks=True))
+    assert await site.ref.signal("approve")
+    await site.run()
+    site.deploy(approval(asks=False))
+    assert ((await site.go()).state, site.effects) == ("succeeded", ["next"])

@@ -304,6 +304,42 @@ async def test_the_advice_for_a_change_gives_the_right_charge(site):
     assert (await site.result(), site.effects) == (None, [80])
 
 
+async def test_a_change_by_another_branch_does_not_hide_the_steps_own(site):
+    """The replay changes the order too, but not as the step has."""
+
+    async def cut(order):
+        await asyncio.sleep(0.05)
+        order["total"] -= 20
+
+    async def body(job):
+        order = {"total": 100}
+
+        async def count():
+            order["stock"] = await job.step("count", int)
+
+        await job.parallel("both", lambda: job.step("cut", cut, order), count)
+        await job.wait_for("go")
+
+    await site.start(body)
+    assert_held(await site.go(), "changed during the call")
+
+
+async def test_a_variable_that_the_step_changes_is_still_compared(site):
+    """A deploy has extended the list from which the step takes an item."""
+
+    def mailing(users):
+        async def body(job):
+            left = list(users)
+            await job.step("mail", lambda: site.do(left.pop()))
+            await job.wait_for("go")
+
+        return body
+
+    await site.start(mailing("ab"))
+    site.deploy(mailing("abc"))
+    assert_held(await site.go(), "captures 'left'")
+
+
 async def test_a_change_by_another_branch_is_not_held(site):
     """Branches add to a list while the steps that were given it are running."""
 

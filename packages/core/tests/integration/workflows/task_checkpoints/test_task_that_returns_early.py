@@ -114,6 +114,22 @@ async def test_a_retry_makes_a_worker_read_the_names_again(store, clock, monkeyp
     assert (await ref.status()).last_error.startswith("held: ")
 
 
+async def test_the_name_is_stored_before_the_first_step(store):
+    """A worker that is killed after that step saves no outcome with which to store it."""
+    app = App(store)
+
+    @app.task(name="checkout", keep_result="1h")
+    async def task() -> bool:
+        async def is_stored() -> bool:
+            return bool(await Records(store).get(CHECKPOINTING_PREFIX + "checkout"))
+
+        return await current_job().step("pay", is_stored)
+
+    ref = await task.enqueue()
+    await drain(app)
+    assert await ref.result(timeout=0) is True
+
+
 async def test_a_job_without_checkpoints_may_return_early(store):
     """Its task has checkpoints, but this job has saved none."""
     effects = []

@@ -19,7 +19,9 @@ from alkstore_core.tasks._definition.comparing import text_of, with_lazy_values
 from alkstore_core.worker._tasks.workflows.strict.outlines import outline_of
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Iterator
+
+    from alkstore_core.tasks._running.job_context import JobContext
 
 BUDGET: Final = 1_000_000
 """The characters after which a run stops describing one object.
@@ -60,23 +62,23 @@ class Watch:
         """Return whether the data has only built-in types, and so no class with fields."""
         return all(state.snapshot is not None for _, state in self.before.values())
 
-    def changed(self) -> list[str]:
-        """Return the names of the values that differ now. A new client is not a difference."""
-        names = []
+    def changed(self) -> dict[str, str]:
+        """Return the digests of the values that differ now. A new client is not a difference."""
+        digests = {}
         for name, (cell, old) in self.before.items():
             value = _content(cell)
             if old.snapshot is not None and old.snapshot == _snapshot(value):
                 continue
             if (text := _data_text(value)) is not None and hash(text) != old.text_hash:
-                names.append(name)
-        return names
+                digests[name] = _state_of(value, _snapshot(value)).digests or ""
+        return digests
 
 
 class Captured:
-    """Finds the variables of one run of `function` that its steps capture."""
+    """Finds the variables of one run that its steps capture."""
 
-    def __init__(self, function: Callable[..., Any]) -> None:
-        self._function = function
+    def __init__(self, context: JobContext) -> None:
+        self._context = context
         self._latest: dict[str, _State] = {}
         self._spent: dict[int, tuple[object, int]] = {}
         """Each large object and how much of its budget it has used, by its id."""
@@ -122,13 +124,13 @@ class Captured:
 
     @functools.cached_property
     def _prefix(self) -> str:
-        return f"{getattr(_unwrapped(self._function), '__qualname__', '')}.<locals>."
+        return f"{getattr(_unwrapped(self._context.function), '__qualname__', '')}.<locals>."
 
     @functools.cached_property
     def _outer(self) -> set[int]:
         """The ids of the variables that the workflow's function captures, and of their objects."""
         found: set[int] = set()
-        pending: list[Any] = [self._function]
+        pending: list[Any] = [self._context.function]
         for each in pending:
             if type(each) is functools.partial:
                 pending += [each.func, *each.args, *each.keywords.values()]
