@@ -33,9 +33,12 @@ class Process(Protocol):
 
 
 class Calls:
-    """The unfinished calls of one attempt, step or event. Any thread may use it."""
+    """The unfinished calls of one attempt, step or event. Any thread may use it.
 
-    __slots__ = ("has_ended", "is_overdue", "processes", "threads", "was_told")
+    As a context manager, it adds itself to `CALLS`.
+    """
+
+    __slots__ = ("_token", "has_ended", "is_overdue", "processes", "threads", "was_told")
 
     def __init__(self) -> None:
         self.threads: dict[object, bool] = {}
@@ -48,6 +51,17 @@ class Calls:
         """Whether the calls should stop, because they have timed out or are no longer awaited."""
         self.was_told: bool = False
         """Whether the step has seen that, so that its value may be incomplete."""
+
+    def __enter__(self) -> None:
+        self._token = CALLS.set((*CALLS.get(), self))
+
+    def __exit__(self, *_: object) -> None:
+        # `reset` raises if the garbage collector closes a coroutine in another context.
+        try:  # noqa: SIM105 - `suppress` would slow down every step.
+            CALLS.reset(self._token)
+        except ValueError:
+            pass
+        del self._token  # It refers to the whole context.
 
     def are_running(self) -> bool:
         """Return whether a thread, or a subprocess that has been killed, has yet to end."""
