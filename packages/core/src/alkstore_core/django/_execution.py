@@ -68,11 +68,14 @@ def run_task(call: dict[str, Any]) -> Any:
         return result.return_value
     task_started.send_robust(type(backend), task_result=result)
     context = (TaskContext(task_result=result),) if task.takes_context else ()
+    attempt.arguments = result.args, result.kwargs
     try:
         task = _watched(task, attempt)
         value = as_json(call_around(lambda: task.call(*context, *result.args, **result.kwargs)))
     except BaseException as error:
-        if isinstance(leaf := decisive(error), Snooze):
+        # A wait or a hold stops the function with another exception than the one that ends the run.
+        ending = attempt.workflow and attempt.workflow.ending
+        if isinstance(leaf := decisive(error), Snooze) or isinstance(ending, Snooze):
             save(lambda state: {"status": "READY", "worker_ids": state["worker_ids"][:-1]})
             raise
         if (basis := attempt.basis()) and basis.is_lost:

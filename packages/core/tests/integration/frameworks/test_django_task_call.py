@@ -110,8 +110,17 @@ def capturing():
     current_job().wait_for_sync("go")
     done.append("capturing")
 
+@tasks.task
+def changing(order):
+    current_job().step_sync("cut", order.update, {"total": 80})
+    current_job().wait_for_sync("go")
+    done.append("changing")
+
 results = [each.enqueue() for each in (healthy, awaiting, capturing)]
+results.append(changing.enqueue({"total": 100}))
 call_command("alkstore", "worker", "--burst")
+results[0].refresh()
+assert (results[0].status, results[0].errors) == ("READY", []), results[0]
 names.append("bob")
 for each in results:
     assert healthy.get_backend().app.ref(each.id).signal_sync("go")
@@ -122,6 +131,6 @@ assert done == ["healthy"], done
 
 @pytest.mark.slow
 def test_checkpoints_follow_the_applications_function(tmp_path):
-    """An async task may wait. It is held for another `await`, as is one that captures new data."""
+    """An async task may wait. It is held for another `await`, as a task is for other data."""
     env = environment_for({"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"})
     subprocess.run([sys.executable, "-c", WAITING], cwd=tmp_path, env=env, check=True)

@@ -35,7 +35,7 @@ class CheckpointingTasks:
         return name in self._stored
 
     async def store(self, name: str, records: Records) -> None:
-        """Store a task's name. Call this before its job saves a checkpoint."""
+        """Store a task's name, at the first checkpoint of one of its jobs."""
         await (await records.writer()).add_records((record(CHECKPOINTING_PREFIX + name, None),))
         self.names.add(name)
         self._stored.add(name)

@@ -340,6 +340,26 @@ async def test_a_variable_that_the_step_changes_is_still_compared(site):
     assert_held(await site.go(), "captures 'left'")
 
 
+async def test_changes_by_branches_that_end_together_are_not_held(site):
+    """One of them changes the data again between the end of the other's call and its turn."""
+
+    async def fetch(number, _stats):
+        await asyncio.sleep(0.05 * bool(number))
+
+    async def body(job):
+        stats = {"done": 0}
+
+        async def branch(number):
+            await job.step("fetch", fetch, number, stats)
+            stats["done"] += 1
+
+        await job.map("all", branch, range(3))
+        await job.wait_for("go")
+
+    await site.start(body)
+    assert (await site.go()).state == "succeeded"
+
+
 async def test_a_change_by_another_branch_is_not_held(site):
     """Branches add to a list while the steps that were given it are running."""
 

@@ -114,8 +114,10 @@ async def test_a_retry_makes_a_worker_read_the_names_again(store, clock, monkeyp
     assert (await ref.status()).last_error.startswith("held: ")
 
 
-async def test_the_name_is_stored_before_the_first_step(store):
-    """A worker that is killed after that step saves no outcome with which to store it."""
+async def test_the_name_is_stored_with_the_first_step(store):
+    """A worker that is killed after that step saves no outcome. Before it, the write could
+    wait for a transaction that the step commits.
+    """
     app = App(store)
 
     @app.task(name="checkout", keep_result="1h")
@@ -123,7 +125,8 @@ async def test_the_name_is_stored_before_the_first_step(store):
         async def is_stored() -> bool:
             return bool(await Records(store).get(CHECKPOINTING_PREFIX + "checkout"))
 
-        return await current_job().step("pay", is_stored)
+        was_stored = await current_job().step("pay", is_stored)
+        return not was_stored and await is_stored()
 
     ref = await task.enqueue()
     await drain(app)

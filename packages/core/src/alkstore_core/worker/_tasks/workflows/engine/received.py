@@ -6,17 +6,21 @@ Every run decodes these anew, so a replay lacks any change that a finished step 
 from __future__ import annotations
 
 import threading
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from alkstore_core._codec.defaults import CONTAINERS
 from alkstore_core._codec.fields import LEAVES, has_fields, state_of
+
+if TYPE_CHECKING:
+    from alkstore_core.tasks._running.job_context import JobContext
 
 
 class Received:
     """A set of objects by identity, which includes the objects inside those that were added."""
 
-    def __init__(self, *values: object) -> None:
-        self._unvisited: list[Any] = list(values)
+    def __init__(self, context: JobContext) -> None:
+        self._context = context
+        self._unvisited: list[Any] = []
         self._lock = threading.Lock()
         self._found: dict[int, object] = {}
 
@@ -29,6 +33,7 @@ class Received:
         if not (isinstance(wanted, CONTAINERS) or has_fields(type(wanted))):
             return False
         with self._lock:  # A task's steps can be in several threads.
+            self._unvisited.append(self._context.arguments)
             self._visit()
         return id(wanted) in self._found
 
