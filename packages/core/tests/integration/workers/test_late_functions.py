@@ -193,6 +193,39 @@ async def test_the_new_claims_timeout_starts_with_its_call(app, clock, slow, cap
         second.release.set()
 
 
+@on_memory
+@pytest.mark.parametrize("returns_early", [False, True])
+async def test_a_workflow_that_returns_late_ends_like_any_other(
+    app, clock, slow, caplog, returns_early
+):
+    """Its last published value is stored, and it is not excused for skipping a saved step."""
+    runs = []
+
+    @app.workflow(name="work", keep_result=3600, timeout=10, backoff=0)
+    def work() -> None:
+        runs.append(job := current_job())
+        if len(runs) == 1 or not returns_early:
+            job.step_sync("pay", int)
+            job.wait_for_sync("go")
+        slow()
+        job.publish("state", "done")
+
+    ref = await work.enqueue()
+    async with running(app):
+        await until(lambda: runs)
+        await reaches(ref, state="pending")
+        await ref.signal("go")
+        await until(lambda: slow.starts)
+        await clock.advance(11)
+        await until(lambda: "still running" in caplog.text)
+        slow.release.set()
+        if returns_early:
+            await until(lambda: "is held" in caplog.text)
+        else:
+            await ref.result()
+            assert await ref.get("state", str) == "done"
+
+
 async def test_a_job_that_died_of_its_expired_claim_succeeds(app, store, clock, slow, caplog):
     """It had one attempt. Its result is stored, and no dead job remains."""
     ref = await task_of(app, slow, max_attempts=1).enqueue()

@@ -50,6 +50,8 @@ def check_warnings(history, records):
     for worker, talks in _warnings(history, LEFT):
         # A redrive can take a job back to before its `on_cancel`.
         is_undone = any(t.redrives and CLEAN_UP in name for t in talks for name in t.undone)
+        # So can the rollback of a shorter loop, whose run has stored its last ones in a hold.
+        is_undone |= any(change_of(run.worker) in SHORTER for t in talks for run in t.runs)
         if not (is_undone or change_of(worker) in {"remove", *SHORTER}):
             yield "false warning", f"{worker} logged {LEFT}"
     for worker, _ in _warnings(history, DROPPED):

@@ -223,7 +223,12 @@ def _signals(history, talk, records):
     sent = sorted(each.name for each in talk.signals if each.answer)
     found = _stored(history, records, UNREAD_PREFIX, signals=True) if talk.signals else ()
     reported = sorted(fields["topic"] for job, fields in found if job is talk)
-    if reported != (sent if _successors_of(history, talk) else []):
+    if _successors_of(history, talk):
+        expected = sent
+    else:  # The operator has discarded those that held it.
+        holds = [each.settlement.error for each in history.claims[talk.id] if each.is_held]
+        expected = [name for name in reported if any(f"signal {name!r}" in e for e in holds)]
+    if reported != expected:
         yield "unread signal", f"{talk} is {talk.state}, accepted {sent} and reports {reported}"
 
 

@@ -8,6 +8,7 @@ import json
 import math
 from collections import defaultdict
 
+from alkstore_core._attempts.decision import ONE_START
 from alkstore_core._state.flows.unread import discard_message
 from alkstore_core._store.records import Records
 from alkstore_core.support.stored_names import CANCEL_PREFIX, REF_HEADER
@@ -311,7 +312,7 @@ class _Events(RepeatingEvents):
     def _may_die(self, talk, row):
         history, texts = self._history, ["scripted", "arrived in time"]
         if row["max_attempts"] == 1 and (history.troubles or "timeout" in history.options(talk)):
-            texts += ["max attempts exceeded", "timed out", "has lost commits"]
+            texts += ["max attempts exceeded", "timed out", "has lost commits", ONE_START]
         return any(text in row["last_error"] for text in texts)
 
     async def discard(self, _event):
