@@ -224,6 +224,29 @@ class TestCheckArguments:
         calls.append(call)
         assert_held(await site.go(), problem, "job.changed('do')")
 
+    @pytest.mark.parametrize(
+        ("args", "named", "problem"),
+        [
+            ((1, 3), {"default": 0}, "earlier run, first in argument 2; going on"),
+            ((1, 2), {"default": 1}, "earlier run, in the keyword arguments (default); going on"),
+            ((1, 2, 3), {"default": 0}, "earlier run; going on"),
+        ],
+    )
+    async def test_hold_names_the_argument_that_differs(self, site, args, named, problem):
+        """It shows no value, which could be a secret."""
+        calls = [((1, 2), {"default": 0})]
+
+        def total(*numbers, default):
+            return sum(numbers, default)
+
+        async def body(job):
+            await job.step("do", total, *calls[-1][0], **calls[-1][1])
+            await job.wait_for("go")
+
+        await site.start(body)
+        calls.append((args, named))
+        assert_held(await site.go(), problem)
+
     async def test_record_without_the_name_of_its_function_is_compared(self, site, store):
         """Release 1.0 has stored only one digest of the name and the arguments."""
         await site.start(_in_batches(site, 2))
