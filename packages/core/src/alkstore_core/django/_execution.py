@@ -65,6 +65,7 @@ def run_task(call: dict[str, Any]) -> Any:
         raise Snooze(1) from error
     if result.is_finished:
         # An earlier attempt saved its result, but its worker died before acknowledging the job.
+        attempt.skip_checkpoints()
         return result.return_value
     task_started.send_robust(type(backend), task_result=result)
     context = (TaskContext(task_result=result),) if task.takes_context else ()
@@ -72,6 +73,7 @@ def run_task(call: dict[str, Any]) -> Any:
     try:
         task = _watched(task, attempt)
         value = as_json(call_around(lambda: task.call(*context, *result.args, **result.kwargs)))
+        attempt.check_return()
     except BaseException as error:
         # A wait or a hold stops the function with another exception than the one that ends the run.
         ending = attempt.workflow and attempt.workflow.ending

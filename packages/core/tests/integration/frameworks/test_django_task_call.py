@@ -82,7 +82,7 @@ from django.core.management import call_command
 
 django.setup()
 call_command("migrate", verbosity=0)
-from alkstore_core import current_job
+from alkstore_core import Snooze, current_job
 from shop.api import tasks
 
 done, names = [], ["ada"]
@@ -116,7 +116,13 @@ def changing(order):
     current_job().wait_for_sync("go")
     done.append("changing")
 
-results = [each.enqueue() for each in (healthy, awaiting, capturing)]
+@tasks.task
+def returning():
+    if len(names) == 1:
+        current_job().step_sync("pay", int)
+        current_job().wait_for_sync("go")
+
+results = [each.enqueue() for each in (healthy, awaiting, capturing, returning)]
 results.append(changing.enqueue({"total": 100}))
 call_command("alkstore", "worker", "--burst")
 results[0].refresh()
@@ -126,6 +132,24 @@ for each in results:
     assert healthy.get_backend().app.ref(each.id).signal_sync("go")
 call_command("alkstore", "worker", "--burst")
 assert done == ["healthy"], done
+results[3].refresh()
+assert results[3].status == "READY", results[3]
+
+# The result is saved, and the job runs again, as after a crash before its acknowledgement.
+@tasks.task
+def stepping():
+    current_job().step_sync("pay", done.append, "paid")
+
+def snooze(**_):
+    if "snoozed" not in done:
+        done.append("snoozed")
+        current_job()._stored().workflow.end(Snooze(0))
+
+tasks.signals.task_finished.connect(snooze)
+result = stepping.enqueue()
+call_command("alkstore", "worker", "--burst")
+assert done[1:] == ["paid", "snoozed"], done
+assert healthy.get_backend().app.ref(result.id).status_sync().state != "pending"
 """
 
 
