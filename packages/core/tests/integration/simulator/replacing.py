@@ -68,9 +68,9 @@ class _Replacing(Events):
         self.runs.append(run := (job.id, version, self._world.loop.wall()))
         if_lost(lambda: self.runs.remove(run))
         self._history.note(f"{job.id} runs version {version}")
-        await asyncio.sleep(2 if first == "slow" else 0.002)
         if first == "sleep":
             await job.sleep("nap", 2)
+        await asyncio.sleep(2 if first == "slow" else 0.002)
         errors = {"error": OSError(), "snooze": Snooze(2), "fail": Fail("broken")}
         if is_first and first in errors:
             raise errors[first]
