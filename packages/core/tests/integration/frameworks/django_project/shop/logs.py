@@ -91,9 +91,7 @@ declared = import_module("alkstore_core.django._results").find_task("__main__.aw
 assert declared.func is awaiting.func
 
 frames = watching.result()
-# Without a log, the stack of an async function ends at the `async_to_sync` in `Task.call`.
-shown = [name for name in refs if KEEPS or name != "awaiting"]
-assert sorted(frame.function for frame in frames) == sorted(shown), frames
+assert sorted(frame.function for frame in frames) == sorted(refs), frames
 assert all("released.wait" in linecache.getline(each.file, each.line) for each in frames), frames
 fields = {record.msg: (record.task, record.task_id) for record in heard.buffer}
 assert fields == {name: (f"__main__.{name}", ref) for name, ref in refs.items()}, fields
