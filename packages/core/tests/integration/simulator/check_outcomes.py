@@ -45,14 +45,17 @@ def _step(workflow, name, seen, _run):
         or job.cancels
         or job.was_redriven(0, seen.at)
     )
-    if (len(failed) < limit and not fatal & set(failed)) or (
+    # A call that outlasts its time limit uses an attempt, unless its run can save its late value.
+    seconds = node.get("using", {}).get("timeout", math.inf)
+    late = [call for call in calls if call.ended - call.began > seconds]
+    unsaved = sum(call.outcome == "ok" and call.run.is_disturbed for call in late)
+    if (len(failed) + unsaved < limit and not fatal & set(failed)) or (
         len(failed) > limit and not may_repeat
     ):
         return f"{len(failed)} of {limit} attempts failed"
     kinds = [_ERROR_TYPES.get(outcome, "") for outcome in failed]
     # A function in a thread that fails after its time limit has timed out.
-    seconds = node.get("using", {}).get("timeout", math.inf)
-    kinds += ["TimeoutError" for call in calls if call.ended - call.began > seconds]
+    kinds += ["TimeoutError"] * len(late)
     described, error_type = seen.value.partition("[type ")[1:]
     return described and not any(kind in error_type for kind in kinds) and f"it raised {kinds}"
 

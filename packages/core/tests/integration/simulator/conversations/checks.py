@@ -142,7 +142,9 @@ def _passed_on(history, sent, records):
 def _has_skipped(history, talk, receive, dropped):
     """Return whether a job has ended without a message that a later round had received."""
     if talk.state == "succeeded":
-        return change_of(history.claims[talk.id][-1].worker) in SHORTER
+        # A late success can follow a later claim, whose run was held.
+        claims = [each for each in history.claims[talk.id] if not each.is_held]
+        return change_of(claims[-1].worker) in SHORTER
     return receive.message in dropped
 
 
