@@ -53,13 +53,13 @@ BUGS = [
     ("early clean-up", 27, Attempts._wait_for_calls, "await run.calls.ended()", "pass"),
     ("early clean-up", 153, unstopped_child_records, "in jobs", "in ()"),
     # A cancel makes no request for the chain, or a successor does not look for it.
-    ("outlived cancel", 356, request_stop, "values =", "chain = None; values ="),
-    ("outlived cancel", 58, TaskExecutor._is_chain_cancelled, "request is not None", "False"),
-    ("chain cancel", 58, Chain._cancel, "return latest.goes_on", "return False"),
+    ("outlived cancel", 67, request_stop, "values =", "chain = None; values ="),
+    ("outlived cancel", 67, TaskExecutor._is_chain_cancelled, "request is not None", "False"),
+    ("chain cancel", 0, Chain._cancel, "return latest.goes_on", "return False"),
     ("chain status", 66, Chain._status, "status.finished and latest.goes_on", "False"),
-    ("unread signal", 89, report_signals, "in ended", "in ()"),
+    ("unread signal", 57, report_signals, "in ended", "in ()"),
     # A wait in the worker takes a message of another topic.
-    ("lost message", 8, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
+    ("lost message", 12, Receivers.wait, "] = prefix", "] = prefix.rsplit('/', 2)[0]"),
     # A key names the job that its message would have started, and not the one that it reached.
     ("repeated request", 618, KeyedMessage._once, '"ref": ref', '"ref": marker.version'),
     # A message takes the unique key from a dead job, as an enqueue does.
