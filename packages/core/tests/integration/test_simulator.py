@@ -132,7 +132,7 @@ def test_planted_attempt_bugs_are_caught():
     or step with one attempt twice, or retry an event after its `save_offset_tx` has committed. For
     each, a seed fails with the bug and not without it.
     """
-    assert simulate(module="simulator.planted_attempts").count("catches the bug") == 25
+    assert simulate(module="simulator.planted_attempts").count("catches the bug") == 26
 
 
 def test_resumed_branch_does_not_store_an_older_value_of_its_sibling(tmp_path):
