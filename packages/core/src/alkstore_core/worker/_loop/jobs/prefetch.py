@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import math
 from collections import Counter
+from operator import attrgetter
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core.queues import CHUNK
@@ -148,7 +149,8 @@ class Prefetch:
         overtake theirs.
         """
         size, excluded = self._size, set[str]()
-        slow = sum([each.running for each in executors if each.duration.seconds > QUICK_S])
+        busy = filter(attrgetter("running"), executors)
+        slow = sum([each.running for each in busy if each.duration.seconds > QUICK_S])
         # Offer misses at most half of the slots that slow jobs do not occupy. Otherwise slow misses
         # could take every slot, and keep the prefetched jobs waiting.
         self._spare_slots = (size - slow) // 2
@@ -176,7 +178,7 @@ class Prefetch:
             times = [min(route.executor.duration.seconds, QUICK_S) for route in group.ready]
             return max(sum(times) / len(times), SHORTEST_S)
 
-        if slow or any(group.rank for group in groups):
+        if slow or any(map(attrgetter("rank"), groups)):
             groups = self._rivals(groups)
         # Each queue in a claim costs several index scans, so take a few jobs from each.
         width = int(max(size, count // 16) * self._spread)
