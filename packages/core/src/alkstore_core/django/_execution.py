@@ -94,12 +94,14 @@ def run_task(call: dict[str, Any]) -> Any:
         # This is a test using `drain`, which re-raises any exception other than `Fail`. Django
         # expects a task's error in its result instead, so convert the error to `Fail`.
         raise Fail(storable_error(error)) from error
-    task_finished.send_robust(type(backend), task_result=_save_success(attempt, save, value))
+    _succeed(attempt, save, value, type(backend))
     return value
 
 
-def _save_success(attempt: JobContext, save: Callable[..., Any], value: Any) -> Any:
+def _succeed(attempt: JobContext, save: Callable[..., Any], value: Any, sender: type) -> None:
     """Save the result that makes later attempts skip the task, unless commits have been lost."""
+    if attempt.overdue_seen or attempt.cancel_seen:
+        return  # It may have left work undone. Its result follows from what becomes of the job.
     done = {"status": "SUCCESSFUL", "finished_at": time.time(), "return_value": value}
     basis = attempt.basis()
     # A plain task's success counts even after its claim has expired, so that it does not run again.
@@ -109,7 +111,7 @@ def _save_success(attempt: JobContext, save: Callable[..., Any], value: Any) -> 
     if basis is not None:
         # If this write were lost and the job acknowledged, its result would show a failure.
         basis.conditions.append(functools.partial(has_kept_success, attempt.ref))
-    return result
+    task_finished.send_robust(sender, task_result=result)
 
 
 def _watched(task: Any, attempt: JobContext) -> Any:

@@ -158,3 +158,43 @@ def test_checkpoints_follow_the_applications_function(tmp_path):
     """An async task may wait. It is held for another `await`, as a task is for other data."""
     env = environment_for({"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"})
     subprocess.run([sys.executable, "-c", WAITING], cwd=tmp_path, env=env, check=True)
+
+
+STOPPING = """
+import time
+
+import django
+from django.conf import settings
+from django.core.management import call_command
+
+settings.TASKS["default"]["OPTIONS"] = {"max_attempts": 2, "timeout": 2, "backoff": 0}
+django.setup()
+call_command("migrate", verbosity=0)
+from alkstore_core import current_job
+from shop.api import tasks
+
+@tasks.task
+def work(cancels):
+    job = current_job()
+    if cancels:
+        work.get_backend().app.ref(job.id).cancel_sync()
+    while job.job.attempts == 1:
+        if job.cancelled:
+            return "half"
+        time.sleep(0.01)
+    return "whole"
+
+timed_out, cancelled = work.enqueue(False), work.enqueue(True)
+call_command("alkstore", "worker", "--burst")
+timed_out.refresh()
+assert (timed_out.status, timed_out.return_value) == ("SUCCESSFUL", "whole"), timed_out
+cancelled.refresh()
+assert cancelled.status == "FAILED", cancelled
+"""
+
+
+@pytest.mark.slow
+def test_a_task_that_was_told_to_stop_has_not_succeeded(tmp_path):
+    """Its early return is not its result, and does not take the place of its retry."""
+    env = environment_for({"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"})
+    subprocess.run([sys.executable, "-c", STOPPING], cwd=tmp_path, env=env, check=True)
