@@ -226,6 +226,32 @@ async def test_a_workflow_that_returns_late_ends_like_any_other(
             assert await ref.get("state", str) == "done"
 
 
+@on_memory
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+@pytest.mark.parametrize("is_dropped_late", [False, True])
+async def test_a_task_that_returns_late_is_held_for_a_step_that_it_has_not_awaited(
+    app, clock, slow, caplog, is_dropped_late
+):
+    """It would otherwise succeed without that step."""
+
+    @app.task(name="work", timeout=10, backoff=0)
+    def work() -> None:
+        if is_dropped_late:
+            slow()
+        current_job().step("ship", int)
+        if not is_dropped_late:
+            slow()
+
+    ref = await work.enqueue()
+    async with running(app):
+        await until(lambda: slow.starts)
+        await clock.advance(11)
+        await until(lambda: "still running" in caplog.text)
+        slow.release.set()
+        await until(lambda: "is held" in caplog.text)
+    assert "await" in (await ref.status()).last_error
+
+
 async def test_a_job_that_died_of_its_expired_claim_succeeds(app, store, clock, slow, caplog):
     """It had one attempt. Its result is stored, and no dead job remains."""
     ref = await task_of(app, slow, max_attempts=1).enqueue()

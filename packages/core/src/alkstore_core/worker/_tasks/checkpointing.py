@@ -14,6 +14,7 @@ from alkstore_core.support.stored_names import CHECKPOINTING_PREFIX
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
+    from alkstore_core.spi import RecordWrite
     from alkstore_core.worker._loop.state import Run
 
 
@@ -34,10 +35,14 @@ class CheckpointingTasks:
         """Return whether this worker knows that a task's name is stored."""
         return name in self._stored
 
+    def add(self, name: str) -> RecordWrite:
+        """Add a task in this worker, and return the record that stores its name for others."""
+        self.names.add(name)
+        return record(CHECKPOINTING_PREFIX + name, None)
+
     async def store(self, name: str, records: Records) -> None:
         """Store a task's name, at the first checkpoint of one of its jobs."""
-        await (await records.writer()).add_records((record(CHECKPOINTING_PREFIX + name, None),))
-        self.names.add(name)
+        await (await records.writer()).add_records((self.add(name),))
         self._stored.add(name)
 
     async def refresh(self, records: Records, runs: list[Run]) -> None:

@@ -100,6 +100,22 @@ async def test_the_worker_that_has_run_it_holds_it_after_a_redrive(store):
         await becomes_held(ref)
 
 
+async def test_the_name_is_stored_if_the_first_step_does_not_return(store):
+    """The step's outcome is saved, so the next run must read it, in this worker or another."""
+    app = App(store)
+
+    def pay():
+        raise Fail("declined")
+
+    @app.task(name="checkout")
+    async def task() -> None:
+        await current_job().step("pay", pay)
+
+    await task.enqueue()
+    await drain(app, collect_errors=True)
+    assert await Records(store).get(CHECKPOINTING_PREFIX + "checkout")
+
+
 async def test_a_retry_makes_a_worker_read_the_names_again(store, clock, monkeypatch):
     """The worker has started before another one stored the name, and then lost the job's claim."""
     effects = []

@@ -37,7 +37,9 @@ class DroppedCalls:
 
         def report() -> None:
             workflow = self._workflow()
-            if workflow is None or workflow.ending or workflow.is_over or workflow.is_interrupted():
+            if workflow is None or workflow.ending or workflow.is_over:
+                return
+            if workflow.is_cut_short or workflow.context.cancellation:
                 return
             if self._failures() != failures:
                 return  # The failed checkpoint's exception has skipped the `await`.
