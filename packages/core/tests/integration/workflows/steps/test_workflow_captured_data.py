@@ -360,6 +360,78 @@ async def test_changes_by_branches_that_end_together_are_not_held(site):
     assert (await site.go()).state == "succeeded"
 
 
+async def test_changes_at_the_start_of_branches_are_not_held(site):
+    """Calls end while other branches start and end, in no particular order."""
+
+    async def fetch(number, _stats):
+        await asyncio.sleep(number % 7 / 2000)
+
+    async def body(job):
+        stats = {"started": 0, "done": 0}
+
+        async def branch(number):
+            stats["started"] += 1
+            await job.step("fetch", fetch, number, stats)
+            stats["done"] += 1
+
+        await job.map("all", branch, range(60))
+        await job.wait_for("go")
+
+    await site.start(body)
+    assert (await site.go()).state == "succeeded"
+
+
+async def test_a_passing_value_in_another_branch_does_not_hide_a_lost_change(site):
+    """For a moment, the replay has the value that the step has left. It ends with another."""
+    returned = asyncio.Event()
+
+    async def take(stock):
+        await returned.wait()
+        stock["n"] -= 1
+
+    async def body(job):
+        stock = {"n": 5}
+
+        async def sell():
+            await job.step("take", take, stock)
+
+        async def lend():
+            await job.step("ask", int)
+            stock["n"] -= 1
+            await job.step("lend", int)
+            stock["n"] += 1
+            returned.set()
+
+        await job.parallel("both", sell, lend)
+        await job.wait_for("go")
+
+    await site.start(body)
+    assert_held(await site.go(), "changed during the call")
+
+
+async def test_a_replay_examines_the_data_of_each_step_once(site, monkeypatch):
+    """Otherwise the replay of a wide `map` would block the event loop for minutes."""
+
+    async def fetch(number, _found):
+        await asyncio.sleep(number / 500)
+
+    async def body(job):
+        found = []
+
+        async def branch(number):
+            await job.step("fetch", fetch, number, found)
+            found.append(number)
+
+        await job.map("all", branch, range(30), concurrency=None)
+        await job.wait_for("go")
+
+    await site.start(body)
+    examined, changed = [], captured.Watch.changed
+    monkeypatch.setattr(captured.Watch, "changed", lambda w: examined.append(w) or changed(w))
+    assert (await site.go()).state == "succeeded"
+    assert 0 < len(examined) == len(set(examined))
+
+
 async def test_a_change_by_another_branch_is_not_held(site):
     """Branches add to a list while the steps that were given it are running."""
 
