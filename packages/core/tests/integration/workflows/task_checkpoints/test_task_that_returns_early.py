@@ -100,8 +100,8 @@ async def test_the_worker_that_has_run_it_holds_it_after_a_redrive(store):
         await becomes_held(ref)
 
 
-async def test_the_name_is_stored_if_the_first_step_does_not_return(store):
-    """The step's outcome is saved, so the next run must read it, in this worker or another."""
+async def test_the_name_is_stored_if_the_first_step_does_not_return(store, caplog):
+    """The step's outcome is saved, so the next run must read it. Many jobs can fail together."""
     app = App(store)
 
     def pay():
@@ -111,9 +111,12 @@ async def test_the_name_is_stored_if_the_first_step_does_not_return(store):
     async def task() -> None:
         await current_job().step("pay", pay)
 
-    await task.enqueue()
-    await drain(app, collect_errors=True)
+    refs = [await task.enqueue() for _ in range(20)]
+    async with running(app):
+        for ref in refs:
+            await reaches(ref, state="failed")
     assert await Records(store).get(CHECKPOINTING_PREFIX + "checkout")
+    assert "cannot save" not in caplog.text
 
 
 async def test_a_retry_makes_a_worker_read_the_names_again(store, clock, monkeypatch):
