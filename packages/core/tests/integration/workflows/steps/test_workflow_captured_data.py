@@ -432,6 +432,46 @@ async def test_a_replay_examines_the_data_of_each_step_once(site, monkeypatch):
     assert 0 < len(examined) == len(set(examined))
 
 
+@pytest.mark.parametrize("is_passed", [False, True])
+async def test_a_loser_unwinds_at_the_same_place_in_a_replay(site, is_passed):
+    """Other branches go on while the winner is being saved, which a replay does not wait for."""
+    logs = []
+
+    delays = itertools.cycle([0, 1, 5, 2, 0, 9, 3])
+
+    async def work(_log):
+        for _ in range(next(delays)):
+            await asyncio.sleep(0)
+
+    async def body(job):
+        log = []
+
+        async def loser():
+            try:
+                await job.wait_for("never")
+            finally:
+                log.append("lost")
+
+        async def racer():
+            for number in range(4):
+                winner = functools.partial(job.step, "win", work, None)
+                await job.race(f"race {number}", winner=winner, loser=loser)
+
+        async def worker():
+            for number in range(20):
+                await job.step(f"work {number}", work, log if is_passed else None)
+                log.append(number)
+
+        await job.parallel("all", racer, worker, worker, worker)
+        logs.append(log)
+        await job.wait_for("go")
+
+    await site.start(body)
+    assert (await site.go()).state == "succeeded"
+    assert len(logs) > 1
+    assert all(log == logs[0] for log in logs)
+
+
 async def test_a_change_by_another_branch_is_not_held(site):
     """Branches add to a list while the steps that were given it are running."""
 
