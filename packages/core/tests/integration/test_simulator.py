@@ -47,6 +47,7 @@ def simulate(*arguments, module="simulator", status=0, **environment):
         ("mem", 0, 3, "--always at_most_once --failovers"),
         ("mem", 2, 4, "--conversations --always last_cancels"),
         ("mem", 116, 1, "--always last_cancels"),  # A job dies in a worker that is stopping.
+        ("mem", 482, 1, "--failovers --bursts --always groups"),  # A worker claims a job thrice.
         ("mem", 24, 3, "--always late_threads blocked_loops"),
         ("mem", 15, 2, "--consumers --always blocked_loops"),
         ("sqlite", 0, 1, EPISODES),
@@ -206,7 +207,7 @@ def test_planted_failover_bugs_are_caught():
     give a job the wrong outcome after a loss, or advance a group by lost commits. For each, a seed
     fails with the bug and not without it.
     """
-    assert simulate(module="simulator.planted_failovers").count("catches the bug") == 11
+    assert simulate(module="simulator.planted_failovers").count("catches the bug") == 10
 
 
 def test_blocked_consumer_can_be_skipped_after_a_failover_lost_its_offset():

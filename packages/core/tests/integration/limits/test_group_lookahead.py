@@ -10,11 +10,11 @@ from waiting import until
 from alkstore_core._job_records import layout
 from alkstore_core._state.flows import releasing
 from alkstore_core._state.flows.lookahead import Lookahead
-from alkstore_core._state.flows.rechecks import Progress
+from alkstore_core._state.flows.rechecks import Progress, Recheck
 from alkstore_core._state.waits import locate_waits
 from alkstore_core._store.records import Records
 from alkstore_core.spi import Settlement
-from alkstore_core.support.stored_names import ACTIVE_PREFIX, GROUP_HEADER
+from alkstore_core.support.stored_names import ACTIVE_PREFIX, GROUP_HEADER, RECHECK_PREFIX
 from alkstore_core.worker import App
 from alkstore_core.worker._tasks.workflows import put_off_checks
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
@@ -210,3 +210,22 @@ async def test_watcher_can_ignore_the_rate_limits_of_groups(store, rates, ready)
         await rig.task.using(group_concurrency=2, group_rate_limit="1/h").enqueue()
     await Watcher(rig.records, rates=rates).catch_up()
     assert (await store.queue("work").stats()).ready == ready
+
+
+@on_memory
+async def test_a_groups_next_check_is_stored_again_in_a_new_epoch(store):
+    """A worker writes that record only once, but a failover may have lost it."""
+    records = Records(store)
+    watcher, later = Watcher(records), [Recheck(GROUP, 3600, await store.now(), None)]
+
+    async def save_and_lose():
+        await watcher._rechecks.save((), later)
+        stored = [each.key async for each in records.scan(RECHECK_PREFIX)]
+        for key in stored:
+            await records.reader().delete_record(key, None)
+        return len(stored)
+
+    assert [await save_and_lose(), await save_and_lose()] == [1, 0]
+    records.runtime.epochs.latest = "after a failover"
+    watcher.follow_epoch()
+    assert await save_and_lose() == 1

@@ -49,7 +49,7 @@ BUGS = [
     # A job gives up its claim while its thread runs.
     ("exclusion", _CALLS, 1, _WAIT, "await run.calls.ended()", "pass"),
     # A worker starts a job that it still runs, or drops the success of an expired claim.
-    ("overlapping runs", _LATE, 25, Attempts._may_start, "if earlier and", "if False and"),
+    ("overlapping runs", _LATE, 25, Attempts._may_start, "while earlier", "while False"),
     ("late success", _LATE, 9, save_late, "if run.has_succeeded", "if False"),
     # A late return is a failure: of a task, a step or a consumer.
     ("runs after returning", _LATE, 2, TaskExecutor.has_completed, "if self.is_async", "if True"),

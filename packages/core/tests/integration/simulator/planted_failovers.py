@@ -30,8 +30,6 @@ BUGS = [
     ("--failovers --branches", 2, after_loss, "Snooze(0)", "OSError()"),
     # A group moves on by what a worker has read before a loss.
     (_GROUPS, 1, Watcher.follow_epoch, "self.releaser =", "_ ="),
-    # A worker does not store a group's next check again.
-    (_GROUPS, 1, Watcher.follow_epoch, "self._rechecks.forget_stored()", "pass"),
 ]
 """The simulator's options, the seed to try first, a function, and a change to its source."""
 
