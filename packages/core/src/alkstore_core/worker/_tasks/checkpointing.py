@@ -14,6 +14,7 @@ from alkstore_core.support.stored_names import CHECKPOINTING_PREFIX
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
+    from alkstore_core.jobs import JobHandle
     from alkstore_core.spi import RecordWrite
     from alkstore_core.worker._loop.state import Run
 
@@ -24,6 +25,7 @@ class CheckpointingTasks:
     def __init__(self) -> None:
         self.names: set[str] = set()
         self._stored: set[str] = set()
+        self._writers: dict[str, JobHandle] = {}
 
     async def load(self, records: Records) -> None:
         """Read the names that workers have stored."""
@@ -35,14 +37,23 @@ class CheckpointingTasks:
         """Return whether this worker knows that a task's name is stored."""
         return name in self._stored
 
-    def add(self, name: str) -> RecordWrite:
-        """Add a task in this worker, and return the record that stores its name for others."""
+    def writes_for(self, name: str, handle: JobHandle) -> list[RecordWrite]:
+        """Return the record with which a job's outcome must store its task's name, if any.
+
+        Only one unsaved outcome has it, because a batch of outcomes must not write a key twice.
+        """
+        writer = self._writers.get(name, handle)
+        if name in self._stored or not (writer is handle or writer.settled):
+            return []
         self.names.add(name)
-        return record(CHECKPOINTING_PREFIX + name, None)
+        self._writers[name] = handle
+        return [record(CHECKPOINTING_PREFIX + name, None)]
 
     async def store(self, name: str, records: Records) -> None:
         """Store a task's name, at the first checkpoint of one of its jobs."""
-        await (await records.writer()).add_records((self.add(name),))
+        await (await records.writer()).add_records((record(CHECKPOINTING_PREFIX + name, None),))
+        self.names.add(name)
+        self._writers.pop(name, None)
         self._stored.add(name)
 
     async def refresh(self, records: Records, runs: list[Run]) -> None:

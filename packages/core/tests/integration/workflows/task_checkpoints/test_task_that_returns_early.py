@@ -119,6 +119,27 @@ async def test_the_name_is_stored_if_the_first_step_does_not_return(store, caplo
     assert "cannot save" not in caplog.text
 
 
+async def test_the_next_job_stores_the_name_if_an_outcome_is_rejected(store, caplog):
+    """The first job is deleted during its step."""
+    app = App(store)
+
+    async def pay(is_deleted):
+        if is_deleted:
+            await store.queue("checkout").cancel(current_job().job.id)
+        raise Fail("declined")
+
+    @app.task(name="checkout")
+    async def task(is_deleted: bool) -> None:
+        await current_job().step("pay", pay, is_deleted)
+
+    async with running(app):
+        await task.enqueue(True)
+        await until(lambda: "came too late" in caplog.text)
+        assert not await Records(store).get(CHECKPOINTING_PREFIX + "checkout")
+        await reaches(await task.enqueue(False), state="failed")
+    assert await Records(store).get(CHECKPOINTING_PREFIX + "checkout")
+
+
 async def test_a_retry_makes_a_worker_read_the_names_again(store, clock, monkeypatch):
     """The worker has started before another one stored the name, and then lost the job's claim."""
     effects = []
