@@ -8,6 +8,7 @@ import itertools
 import json
 import threading
 from decimal import Decimal
+from unittest import mock
 
 import pytest
 from deployment_rig import assert_held
@@ -16,6 +17,8 @@ from flow_rig import on_memory
 from alkstore_core._job_records import layout
 from alkstore_core._store.records import Records, record
 from alkstore_core.worker import App, Fail, TaskFailed, current_job
+from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+from alkstore_core.worker._tasks.workflows.engine.forks import checkpoints
 from alkstore_core.worker._tasks.workflows.strict import captured
 from alkstore_mem.testing import drain
 
@@ -470,6 +473,51 @@ async def test_a_loser_unwinds_at_the_same_place_in_a_replay(site, is_passed):
     assert (await site.go()).state == "succeeded"
     assert len(logs) > 1
     assert all(log == logs[0] for log in logs)
+
+
+async def test_a_loser_that_an_older_worker_has_stopped_gets_no_turn(site, monkeypatch):
+    """The race is still open, and a later step has seen what the loser's `finally` has changed."""
+    failures = [ConnectionError()]
+
+    def send():
+        if failures:
+            raise failures.pop()
+
+    async def body(job):
+        log, has_lost = [], asyncio.Event()
+
+        async def loser():
+            try:
+                await job.wait_for("never")
+            finally:
+                log.append("lost")
+                has_lost.set()
+
+        async def item(_):
+            await job.step("prepare", int)
+            await job.step("wait", has_lost.wait)
+            await job.step("count", int, len(log))
+            await job.using(backoff=600).step("send", send)
+
+        async def winner():
+            await job.step("win", asyncio.sleep, 0.05)
+
+        await job.race("race", winner=winner, loser=loser, batch=lambda: job.map("all", item, [0]))
+        await job.wait_for("go")
+
+    def write_as_before(point, *args, **fields):
+        fields.pop("stops", None)
+        return write(point, *args, **fields)
+
+    write = Checkpoint.write
+    with monkeypatch.context() as older:
+        older.setattr(Checkpoint, "write", write_as_before)
+        older.setattr(checkpoints, "_await_stop", mock.AsyncMock())
+        site.deploy(body)
+        site.ref = await site.flow.enqueue()
+        await drain(site.app, collect_errors=True, replay=False)
+    assert not failures
+    assert (await site.go()).state == "succeeded"
 
 
 async def test_a_change_by_another_branch_is_not_held(site):

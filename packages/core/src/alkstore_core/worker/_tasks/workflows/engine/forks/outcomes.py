@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from alkstore_core._attempts.exceptions import Snooze
 
@@ -18,12 +18,12 @@ async def save_outcome(
     """Save a race's winner and which of `branches` failed, before the workflow can act on them."""
     point, board = fork.point, fork.board
     await point.flush()
-    fields = {"raised": [each.key for each in branches if each.error is not None]}
+    fields: dict[str, Any] = {"raised": [each.key for each in branches if each.error is not None]}
     if winner is not None:
         # List the losers, because one that only waited for a signal has no record of its own.
         inside = (s for each in board.forks for s in each.branches.values() if fork in s.path)
         losers = [s for s in inside if s.path[fork] != winner and s.has_checkpoints()]
-        fields["losers"] = [each.name for each in losers]
+        fields |= {"losers": [each.name for each in losers], "stops": True}
     await point.decide(point.write("value", None, value=winner, **fields))
     fork.winner = winner
 
