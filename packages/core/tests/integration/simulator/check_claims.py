@@ -48,7 +48,7 @@ def _unused(history, job, claim):
     if history.may_be_cancelled(job, claim.settled) or history.late_successes(job):
         allowed.add("ack")
     # The worker tries to save the success of its earlier run, whose claim a failover has lost.
-    own = (e for e in history.all_claims if e.ref == claim.ref and e.worker is claim.worker)
+    own = (e for e in history.lost_claims if e.ref == claim.ref and e.worker is claim.worker)
     if any(each.lost_run and each.began < claim.began for each in own):
         allowed.add("ack")
     if "unique_key" in job.options or not history.is_sound(claim):
