@@ -14,7 +14,7 @@ from attrs import frozen
 from click.core import ParameterSource
 
 from alkstore_core import CodecError
-from alkstore_core.cli._input import parse_json
+from alkstore_core.cli._input import RoundedNumberError, parse_json
 from alkstore_core.cli._target import TARGET, choose
 from alkstore_core.integers import I64_MAX
 from alkstore_core.support.durations import parse_duration, whole_seconds
@@ -57,6 +57,8 @@ def typed_payload(data: bytes) -> Any:
     """
     try:
         return parse_json(data.decode(errors="surrogateescape"))
+    except RoundedNumberError:
+        raise
     except CodecError as error:
         hint = f"a payload must be JSON, quoted for the shell: {EXAMPLE_JSON}"
         raise CodecError(f"{error}; {hint}") from None

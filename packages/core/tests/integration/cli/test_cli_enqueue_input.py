@@ -23,6 +23,13 @@ def test_enqueue_reads_unicode_encodings_and_any_line_ending(enqueue, encoding):
     assert (result.exit_code, result.stderr, stored) == (0, "", [[text], text, 2, 3])
 
 
+def test_numbers_that_a_float_keeps_are_accepted(enqueue):
+    """They may have many digits, as may integers and strings."""
+    text = '[0.30000000000000004, 19.900000000000000000, 5e-324, 9007199254740993, "1e-400"]'
+    result, stored = enqueue("-", text.encode())
+    assert (result.exit_code, stored) == (0, [json.loads(text)])
+
+
 @pytest.mark.parametrize(
     ("mode", "data", "cause"),
     [
@@ -38,6 +45,10 @@ def test_enqueue_reads_unicode_encodings_and_any_line_ending(enqueue, encoding):
         pytest.param("-", b"9" * 5000, "more than 4300 digits", id="digits"),
         ("--lines", b'{"a": 1}\n{"a": ', "line 2: cannot decode the payload"),
         ("{a: 1}", b"", "double quotes"),
+        ("-", b"[1e-400]", "the number 1e-400 would be rounded to 0.0;"),
+        ("-", b"1e-99999999999999999999", "would be rounded to 0.0;"),
+        ("99999999999999.99", b"", "to 99999999999999.98; write it as a string, or round it\n"),
+        ("--lines", b'{"a": 9007199254740993.0}', "write it as a string, or round it\n"),
         ("--lines", b"[\n1,\n2\n]", "pass - instead of --lines"),
         ("--lines", b'{\n"a": 1}', "line 1: cannot decode the payload: Expecting property name"),
         (
