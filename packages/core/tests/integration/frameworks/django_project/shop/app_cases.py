@@ -1,5 +1,6 @@
 """The project's App under Django's test runner."""
 
+import contextlib
 from datetime import timedelta
 
 import pytest
@@ -30,7 +31,11 @@ def diary(count: int) -> None:
 
 @app.task
 async def relay() -> None:
-    """Enqueue two plain messages, and note how many there are."""
+    """Enqueue two plain messages and roll back a third, and note how many there are."""
+    with contextlib.suppress(LookupError):
+        async with current_job().store.transaction() as tx:
+            await tx.enqueue_tx("relayed", 3)
+            raise LookupError
     async with app.async_store.open() as store:
         await store.queue("relayed").enqueue(1)
         async with store.transaction() as tx:
