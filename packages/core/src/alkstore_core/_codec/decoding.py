@@ -204,7 +204,7 @@ def _pydantic_dataclass(target: Any) -> Callable[[Any, Any], Any]:
             with contextlib.suppress(Exception):  # Validators can raise anything.
                 return decode(value, target)
         built = decode_model(value, target)
-        if _has_own_bytes(built):  # pydantic would return the Base85 text itself.
+        if has_own_bytes(built):  # pydantic would return the Base85 text itself.
             raise CodecError(
                 f"{kind.__name__} has bytes, and also a field that only pydantic can decode; "
                 "make it a model"
@@ -214,7 +214,7 @@ def _pydantic_dataclass(target: Any) -> Callable[[Any, Any], Any]:
     return hook
 
 
-def _has_own_bytes(value: Any) -> bool:
+def has_own_bytes(value: Any) -> bool:
     """Return whether a value has any bytes that are not inside a model."""
     if has_fields(type(value)):
         value = {} if is_model(type(value)) else state_of(value)
@@ -222,7 +222,7 @@ def _has_own_bytes(value: Any) -> bool:
         value = list(value.items())
     if isinstance(value, str | bytes):
         return isinstance(value, bytes) and bool(value)
-    return isinstance(value, _ARRAYS) and any(map(_has_own_bytes, value))
+    return isinstance(value, _ARRAYS) and any(map(has_own_bytes, value))
 
 
 def _exactly_none(value: Any, _: Any) -> None:

@@ -1,8 +1,8 @@
 """Store the time zones of a value in the description of its unset fields; see `unset.py`.
 
-That description already travels with a child's result, also through workers of release 1.0, which
-ignore the addition. An object gets the key `"@zones"`, and a list gets a last run of no items.
-This format is stored data.
+That description already travels with arguments and results, also through workers of release 1.0,
+which ignore the addition. An object gets the key `"@zones"`, and a list gets a last run of no
+items. This format is stored data.
 """
 
 from __future__ import annotations

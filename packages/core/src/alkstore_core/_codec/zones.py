@@ -11,17 +11,31 @@ import contextlib
 import copy
 import operator
 from collections import deque
-from datetime import datetime, time, timezone, tzinfo
-from typing import TYPE_CHECKING, Any
+from datetime import date, datetime, time, timezone, tzinfo
+from typing import TYPE_CHECKING, Any, Final
 from zoneinfo import ZoneInfo
 
-from alkstore_core._codec.fields import attributes_of, has_fields, state_of
+from alkstore_core._codec.fields import (
+    attributes_of,
+    has_fields,
+    is_pydantic,
+    may_contain,
+    state_of,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 Zones = dict[str, list[Any]]
 _Time = datetime | time
+_DICT_VALUE: Final = ".1"
+"""Follows the key in the path of a dictionary's value, which is the second item of a pair."""
+
+
+def has_times(annotation: Any) -> bool:
+    """Return whether a value of this type may contain a time with a zone."""
+    # A `date` can be a `datetime`, and pydantic has types of its own, such as `AwareDatetime`.
+    return may_contain(annotation, lambda kind: issubclass(kind, date | time) or is_pydantic(kind))
 
 
 def describe_zones(value: object) -> Zones:
@@ -45,10 +59,12 @@ def restore_zones(value: Any, zones: Zones | None, fresh: object = None) -> Any:
     if not zones:
         return value
     others = {path: each.tzinfo for path, each in _zoned_times(fresh)}
+    restored: set[str] = set()
 
     def restore(path: str, moment: _Time) -> _Time:
-        if _has_zone(moment) or (saved := zones.get(_place(path, moment))) is None:
+        if _has_zone(moment) or (saved := zones.get(place := _place(path, moment))) is None:
             return moment
+        restored.add(place)
         text, key, name = saved
         with contextlib.suppress(KeyError, ValueError, OverflowError, OSError):
             if name is not None and (offset := moment.utcoffset()) is not None:
@@ -56,7 +72,10 @@ def restore_zones(value: Any, zones: Zones | None, fresh: object = None) -> Any:
             return _in_zone(moment, ZoneInfo(key) if key else others[path], text)
         return moment
 
-    return _map_times(value, restore)
+    value = _map_times(value, restore)
+    if len(restored) < len(zones):  # A sender that lacks a class has described a dictionary.
+        value = _map_times(value, restore, after_field=_DICT_VALUE)
+    return value
 
 
 def _in_zone(moment: _Time, zone: tzinfo | None, text: str) -> _Time:
@@ -89,7 +108,9 @@ def _zoned_times(value: object) -> list[tuple[str, _Time]]:
     return found
 
 
-def _map_times(value: Any, change: Callable[[str, _Time], _Time], path: str = "$") -> Any:
+def _map_times(
+    value: Any, change: Callable[[str, _Time], _Time], path: str = "$", after_field: str = ""
+) -> Any:
     """Apply `change` to each time. Copy the containers that change, but update classes in place."""
     if isinstance(value, _Time):
         return change(path, value)
@@ -97,17 +118,19 @@ def _map_times(value: Any, change: Callable[[str, _Time], _Time], path: str = "$
         # Other attributes can refer back to the value, so do not look into them.
         times = {name: v for name, v in attributes_of(value).items() if isinstance(v, _Time)}
         for name, part in (times | state_of(value)).items():
-            if (changed := _map_times(part, change, f"{path}.{name}")) is not part:
+            inner = f"{path}.{name}{after_field}"
+            if (changed := _map_times(part, change, inner, after_field)) is not part:
                 _assign(value, name, changed)
     elif isinstance(value, dict):
         pairs = list(value.items())
-        items = [_map_times(pair, change, f"{path}.{pair[0]}") for pair in pairs]
+        items = [_map_times(pair, change, f"{path}.{pair[0]}", after_field) for pair in pairs]
         if any(map(operator.is_not, items, pairs)):
             return _with_items(value, items)
     elif isinstance(value, list | tuple | deque | set | frozenset):
         is_set = isinstance(value, set | frozenset)
         items = [
-            _map_times(v, change, path if is_set else f"{path}.{n}") for n, v in enumerate(value)
+            _map_times(v, change, path if is_set else f"{path}.{n}", after_field)
+            for n, v in enumerate(value)
         ]
         if any(map(operator.is_not, items, value)):
             return _with_items(value, items)

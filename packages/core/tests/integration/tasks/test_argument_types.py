@@ -589,7 +589,7 @@ class Open:
     ("annotation", "value", "message"),
     [
         (object, Matrix([1]), "ValueError while reading it|expected a JSON value"),
-        (dict[int, int], {"7": 1}, "has a key that is the str '7', expected an int"),
+        (dict[int, int], {"7": 1}, "has a key that is a str, expected an int"),
         (dict[int | str, int], {7: 1}, "a key of type int is declared as int | str"),
         (dict, {7: 1}, "a key of type int"),
         (Page[int], Page(item="a"), r"int_parsing at Page\[int\].item"),

@@ -401,11 +401,11 @@ class TestKeepDead(OnEveryEngine):
 
     async def test_dead_jobs_are_deleted_after_keep_dead(self, app, store, clock):
         """Three jobs die, and their tasks set `keep_dead` differently. A worker deletes the job
-        with `keep_dead` of one day first, and the job with the default setting after 30 days. It
-        leaves the job with `keep_dead=None` in place.
+        with `keep_dead` of one day first, and the job with 30 days later. It leaves the job with
+        the default setting in place.
         """
-        usual = await app.task(echo, name="usual").enqueue(-1)
-        forever = await app.task(echo, name="forever", keep_dead=None).enqueue(-1)
+        usual = await app.task(echo, name="usual", keep_dead=30 * DAY).enqueue(-1)
+        forever = await app.task(echo, name="forever").enqueue(-1)
         short = await app.task(echo, name="short", keep_dead=DAY).enqueue(-1)
 
         async def is_deleted(name):
@@ -421,3 +421,30 @@ class TestKeepDead(OnEveryEngine):
             await clock.advance(DAY)
             await until(lambda: is_deleted("usual"))
         assert (await forever.status()).state == "failed"
+
+
+class TestHandlers(OnEveryEngine):
+    """The App's `on_dead` also hears of the jobs of its queue and outbox handlers."""
+
+    @pytest.mark.parametrize("run", [drain, lambda app: app.run(burst=True, signals=False)])
+    async def test_dead_jobs_of_handlers_reach_on_dead(self, app, store, clock, alerts, run):
+        """A message and a queue's job fail, and another job expires. Each is reported once."""
+
+        async def fail(_payload) -> None:
+            raise Fail("rejected")
+
+        app.outbox("alert")(fail)
+        app.handler("mail")(fail)
+        message = await store.outbox("alert").enqueue({"order": 17})
+        job = await store.queue("mail").enqueue("text")
+        expired = await store.queue("mail").enqueue({"to": "ada"}, EnqueueOpts(expires=1))
+        await clock.advance(2)
+        for _ in range(2):
+            await run(app)
+        assert sorted(alerts, key=lambda dead: int(dead.id)) == [
+            DeadJob(
+                task="outbox:alert", id=str(message), arguments={"order": 17}, error="rejected"
+            ),
+            DeadJob(task="mail", id=str(job), arguments={}, error="rejected"),
+            DeadJob(task="mail", id=str(expired), arguments={"to": "ada"}, error="expired"),
+        ]

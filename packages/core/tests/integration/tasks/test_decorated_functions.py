@@ -368,7 +368,7 @@ async def test_wrong_call_of_a_decorated_task_fails_at_enqueue(function):
         await stored(function, DAY, 1, 2)
     with pytest.raises(TypeError, match="unexpected keyword argument 'tenant'"):
         await stored(function, DAY, tenant="north")
-    with pytest.raises(TypeError, match="day is the str '03/04/2026', expected a date"):
+    with pytest.raises(TypeError, match="day is a str, expected a date"):
         await stored(function, "03/04/2026")
 
 

@@ -14,7 +14,7 @@ import pydantic
 import pytest
 from task_rig import url_for
 
-from alkstore_core import App
+from alkstore_core import App, CodecError
 from alkstore_core._codec.sql_forms import from_sql
 from alkstore_core.fleet import Fleet
 from alkstore_mem.testing import drain
@@ -45,6 +45,12 @@ class Card(pydantic.BaseModel):
 
     kind: Literal["card"]
     price: Decimal = pydantic.Field(validation_alias=pydantic.AliasChoices("cost", "price"))
+
+
+class Encoded(pydantic.BaseModel):
+    """Chooses its own encoding of bytes."""
+
+    data: pydantic.Base64Bytes
 
 
 class Raw(pydantic.BaseModel):
@@ -99,7 +105,10 @@ ACCEPTED = {
         ("ARRAY[1.10, 2]", tuple[Decimal, ...], (Decimal("1.10"), Decimal(2))),
         ("'\\x00ff'::bytea", bytes, b"\0\xff"),
         ("''::bytea", bytes, b""),
-        ("'VPX'::text", bytes, b"ab"),
+        ("'\\x00ff'::bytea", bytes | int, b"\0\xff"),
+        ("'YWI='::text", bytes | str, "YWI="),
+        ("json_build_object('\\x61'::bytea, 1)", dict[bytes, int], {b"a": 1}),
+        ("json_build_object('data', 'YWI=')", Encoded, Encoded(data=b"YWI=")),
         ("interval '0'", timedelta, timedelta()),
         ("interval '2 days'", timedelta, timedelta(2)),
         ("interval '100 hours 0.5 s'", timedelta, timedelta(hours=100, seconds=0.5)),
@@ -196,6 +205,23 @@ async def test_inexact_sql_values_fail_the_job(url, store):
         echo(app, f"t{index}", annotation)
         insert(url, f"t{index}", expression)
         assert f"task 't{index}', argument 'value'" in await error_of(app, store)
+
+
+@pytest.mark.parametrize(
+    ("value", "annotation"),
+    [
+        *((text, bytes) for text in ("YWI=", "a/b=", "6162", "\\x616")),
+        *((text, bytes | int) for text in ("YWI=", "a/b=")),
+        (["YWI="], list[bytes] | int),
+        ({"items": ["YWI="]}, Box[bytes | None]),
+        ({"YWI=": 1}, dict[bytes, int]),
+        ({"data": "\\x616"}, Row),
+    ],
+)
+def test_bytes_that_are_not_hexadecimal_are_refused(value, annotation):
+    """The decoder would take most such text for Base85. The error names the form to use."""
+    with pytest.raises(CodecError, match=r"argument 'value': .* bytes as \\x and pairs of hex"):
+        from_sql(json.dumps({"value": value}).encode(), lambda _: annotation)
 
 
 async def test_float_sent_from_python_is_not_converted_to_decimal(store):

@@ -68,13 +68,20 @@ async def test_an_excluded_field_is_in_no_payload_or_header(store, value):
         assert all("shop" not in sync.model_fields_set for sync in getattr(copy, "syncs", ()))
 
 
-def test_another_value_than_the_default_is_not_dropped(caplog):
-    """A model is rejected. A pydantic dataclass keeps the field, as it always has, and warns."""
-    other = {"token": "other"}
-    with pytest.raises(CodecError, match=r"token.*exclude=True"):
-        encode_payload(Sync(**other))
-    assert {encode_payload(Login(**other)) for _ in range(2)} == {b'{"token":"other"}'}
-    assert caplog.text.count("Login.token has exclude=True") == 1
+@dataclass
+class Session:
+    """Has a pydantic dataclass in a union, under a quoted annotation."""
+
+    login: "Login | Batch"
+
+
+@pytest.mark.parametrize("wrap", [lambda each: each, lambda each: {"all": [each]}, Session])
+@pytest.mark.parametrize("kind", [Sync, Login])
+def test_another_value_than_the_default_is_rejected(kind, wrap):
+    """A model or pydantic dataclass neither publishes nor drops such a value, at any depth."""
+    with pytest.raises(CodecError, match=r"token.*exclude=True") as caught:
+        encode_payload(wrap(kind(token="s3cret")))
+    assert "s3cret" not in str(caught.value)
 
 
 @on_memory
@@ -118,7 +125,5 @@ def test_a_dataclass_reports_a_dropped_default_that_can_vary(caplog):
         tenant: str = token_field()
         note: str = pydantic.Field("", exclude=True)
 
-    encode_payload(Order(tenant="other"))
-    assert "left out" not in caplog.text
     assert encode_payload(Order(tenant="hidden")) == b"{}"
     assert caplog.text.count("left out") == caplog.text.count("Order.tenant is left out") == 1

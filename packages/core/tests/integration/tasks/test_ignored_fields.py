@@ -182,10 +182,9 @@ def test_an_ignored_field_is_named_once(kind, data, in_model, warned, caplog):
         (make_dataclass("Renamed", [("a", Annotated[int, override(rename="b")], 0)]), {"b": 1}),
     ],
 )
-def test_a_key_that_the_class_may_use_is_not_reported(kind, data, warned):
+def test_a_key_that_the_class_may_use_is_not_reported(kind, data):
     """A key is no field's name, but the class keeps, reads or writes it. Nothing is logged."""
-    ignored.warn_of_ignored(data, ValueCodec(kind).decode(data), "a value")
-    assert warned() == []
+    assert ignored.find_ignored(data, ValueCodec(kind).decode(data)) == []
 
 
 def test_warnings_are_bounded(warned, monkeypatch):
@@ -198,7 +197,7 @@ def test_warnings_are_bounded(warned, monkeypatch):
 
 def test_a_fault_in_the_check_changes_nothing(monkeypatch):
     """The check raises an exception, and the value is still decoded."""
-    monkeypatch.setattr(ignored, "_warn", None)
+    monkeypatch.setattr(ignored, "_visit", None)
     assert ValueCodec(Price).read(OLD) == Price(5)
 
 

@@ -105,7 +105,7 @@ class TestInWorkers(OnEveryEngine):
     async def test_invalid_stored_argument_is_named_in_the_jobs_error(self, app, store):
         """A task has the parameter `day: date`, and a job's stored payload gives it the text
         "03/04/2026". When a worker tries the job, the job's `last_error` names the parameter, the
-        bad value and the expected format.
+        argument and the expected format.
         """
 
         @app.task(name="report")
@@ -120,7 +120,7 @@ class TestInWorkers(OnEveryEngine):
 
         async with running(app):
             error = await until(last_error)
-        assert "day is the str '03/04/2026', expected a date as YYYY-MM-DD" in error
+        assert "day is a str, expected a date as YYYY-MM-DD" in error
 
 
 async def test_annotation_may_name_a_class_that_is_defined_later():
@@ -142,24 +142,24 @@ async def test_annotation_may_name_a_class_that_is_defined_later():
 @pytest.mark.parametrize(
     ("annotation", "data", "message"),
     [
-        (date | None, "x", "value is the str 'x', expected a date as YYYY-MM-DD"),
-        (Decimal, 1.5, "value is the float 1.5, expected a Decimal as text, such as '19.90'"),
-        (Colour, "blue", "'blue', expected a Colour (one of 'red')"),
-        (Literal["a", "b"], "c", "'c', expected one of 'a', 'b'"),
-        (Order, {"lines": [{"due": "x", "card": "4242"}]}, "value.lines[0].due is the str 'x'"),
-        (dict[str, tuple[int, date]], {"a": [1, 2]}, "value['a'][1] is the int 2, expected a date"),
-        (dict[date, int], {"x": 1}, "value has a key that is the str 'x'"),
+        (date | None, "x", "value is a str, expected a date as YYYY-MM-DD"),
+        (Decimal, 1.5, "value is a float, expected a Decimal as text, such as '19.90'"),
+        (Colour, "blue", "is a str, expected a Colour (one of 'red')"),
+        (Literal["a", "b"], "c", "is a str, expected one of 'a', 'b'"),
+        (Order, {"lines": [{"due": "x", "card": "4242"}]}, "value.lines[0].due is a str"),
+        (dict[str, tuple[int, date]], {"a": [1, 2]}, "value['a'][1] is an int, expected a date"),
+        (dict[date, int], {"x": 1}, "value has a key that is a str"),
         (Line, {"card": "4242"}, "missing, expected date @ $.due"),
-        (Login, {"since": "x"}, "value.since is the str 'x', expected a date"),
+        (Login, {"since": "x"}, "value.since is a str, expected a date"),
         (Login, {"password": "4242"}, "too_long at Login.password"),
-        (Login, {"tries": -1}, "value.tries is the int -1, which is not valid"),
-        (int, "9" * 10_000, "99...99"),
+        (Login, {"tries": -1}, "value.tries is an int, which is not valid"),
+        (int, "4242", "value is a str, expected an int"),
     ],
     ids=lambda each: str(each)[:20],
 )
 def test_a_decoding_error_names_the_failing_part(annotation, data, message):
     """JSON data is decoded as a type that it does not fit. The `CodecError` says which part is
-    invalid and why, as in "value.lines[0].due is the str 'x'". The message does not reveal secrets
+    invalid and why, as in "value.lines[0].due is a str". The message does not reveal secrets
     from the data, such as a password.
     """
     with pytest.raises(CodecError) as caught:
@@ -171,17 +171,17 @@ def test_a_decoding_error_names_the_failing_part(annotation, data, message):
 @pytest.mark.parametrize(
     ("annotation", "value", "message"),
     [
-        (date, "2026-04-03", "value is the str '2026-04-03', expected a date object"),
+        (date, "2026-04-03", "value is a str, expected a date object"),
         (Colour, "red", "expected a Colour (one of Colour.RED)"),
-        (Order, {"lines": [Line("x")]}, "value.lines[0].due is the str 'x', expected a date"),
-        (list[Decimal], [Decimal(1), 1.5], "value[1] is the float 1.5, expected a Decimal"),
-        (dict, {"a": [Decimal(1)]}, "value['a'][0] is the Decimal Decimal('1'), expected a JSON"),
-        (float, float("nan"), "nan"),
+        (Order, {"lines": [Line("x")]}, "value.lines[0].due is a str, expected a date"),
+        (list[Decimal], [Decimal(1), 1.5], "value[1] is a float, expected a Decimal"),
+        (dict, {"a": [Decimal(1)]}, "value['a'][0] is a Decimal, expected a JSON"),
+        (float, float("nan"), "a float that is not finite"),
     ],
 )
 def test_an_encoding_error_names_the_failing_part(annotation, value, message):
     """A value is encoded as JSON for a type that it does not fit, such as a float inside a
-    `list[Decimal]`. The `CodecError` points to the invalid part, as in "value[1] is the float 1.5,
+    `list[Decimal]`. The `CodecError` points to the invalid part, as in "value[1] is a float,
     expected a Decimal".
     """
     with pytest.raises(CodecError) as caught:

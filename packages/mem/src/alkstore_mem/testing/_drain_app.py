@@ -239,8 +239,9 @@ class AppDrain:
                     worker: Any = make(original, 1)
                     stack.callback(worker._threads.close)
                     source = store.queue(name) if kind == "queue" else store.outbox(name).backing
-                    (own,) = worker._intake.routes.values()
-                    routes.append(handler_route(source, own.executor.label, own.executor.call))
+                    route = handler_route(source, worker._executor.label, worker._executor.call)
+                    route.executor.alert = worker._executor.alert
+                    routes.append(route)
             jobs = await stack.enter_async_context(self._jobs(store, find, routes))
             draining = Draining(store, jobs, self._options, attempt=as_future)
             clock = store._runtime.engine.clock

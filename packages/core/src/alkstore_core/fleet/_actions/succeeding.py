@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Self
 
 from attrs import frozen
 
+from alkstore_core._codec.descriptions import add_zones
 from alkstore_core._codec.unset import unset_fields
 from alkstore_core._job_records import layout
 from alkstore_core._job_records.cancellation import Cancellation, django_call_of, precise_now
@@ -84,7 +85,8 @@ class Success:
             raise InvalidArgument(
                 f"job {job.id} needs a result that task {rules.task!r} could return: {error}"
             ) from None
-        return cls(records, job, rules, text, unset_fields(result), is_checked)
+        unset = add_zones(unset_fields(result), result, text)
+        return cls(records, job, rules, text, unset, is_checked)
 
     async def commit(self) -> bool:
         """Replace the dead job with its outcome. Return false if it is no longer dead."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from attrs import evolve
 
@@ -12,6 +12,7 @@ from alkstore_core._store.records import new_id, ref_of
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.payload import decode_payload, encode_stored
 from alkstore_core.spi import FollowUp
+from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.shards import active_shard, public_id
 from alkstore_core.support.stored_names import ALERT_HEADER, KEEP_HEADER, REF_HEADER
 from alkstore_core.tasks._definition.hooks import DeadJob
@@ -19,15 +20,23 @@ from alkstore_core.tasks._running.context import own_headers
 from alkstore_core.values import EnqueueOpts
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.tasks._api.task import Task
     from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._definition.hooks import OnDead
     from alkstore_core.tasks._enqueuing.call_options import CallOptions
     from alkstore_core.values import Job
 
 
 class Alert:
-    """Builds the `on_dead` jobs that report the dead jobs of one task.
+    """Builds the `on_dead` jobs that report the dead jobs of one task or handler.
+
+    Args:
+        subject: The task whose jobs die, or `None` for the handler of a queue or outbox.
+        on_dead: The task to enqueue, or its name.
+        tasks: The App's tasks, among which to look for that name.
 
     Raises:
         ValueError: The App has no task of that name.
@@ -35,19 +44,26 @@ class Alert:
 
     """
 
-    def __init__(self, subject: Definition, on_dead: str | Task[..., Any, Any]) -> None:
-        if isinstance(on_dead, str) and on_dead not in subject.siblings:
+    def __init__(
+        self,
+        subject: Definition | None,
+        on_dead: OnDead,
+        tasks: Mapping[str, Definition] | None = None,
+    ) -> None:
+        tasks = tasks or {}
+        if isinstance(on_dead, str) and on_dead not in tasks:
             raise ValueError(
                 f"on_dead={on_dead!r} is not the name of a task of this App; a task's default "
                 "name is 'module.function'"
             )
-        self._subject, self._hooks = subject.name, subject.hooks
-        self._is_secret = subject.keep_finished == 0
+        self._subject = subject
+        self._is_secret = subject is not None and subject.keep_finished == 0
         self._options: CallOptions = {}
         if isinstance(on_dead, str):
-            self.task: Definition = subject.siblings[on_dead]
+            self.task: Definition = tasks[on_dead]
         else:
-            self.task, self._options = on_dead._task, on_dead._options  # noqa: SLF001
+            given = cast("Task[..., Any, Any]", on_dead)
+            self.task, self._options = given._task, given._options  # noqa: SLF001
         if "shard" in self._options:
             raise ValueError(
                 f"on_dead task {self.task.name!r} cannot use shard=: it is enqueued in the "
@@ -70,9 +86,10 @@ class Alert:
         Return an empty tuple if the dead job was itself an `on_dead` job, to avoid an endless
         chain.
         """
-        if self.task.name == self._subject or ALERT_HEADER in (job.headers or ()):
+        subject = self._subject
+        if (subject and subject.name == self.task.name) or ALERT_HEADER in (job.headers or ()):
             return ()
-        name, arguments = self._hooks.call_of(job) or (self._subject, None)
+        name, arguments = self._call_of(job)
         id_ = public_id(active_shard.get(), ref) if (ref := ref_of(job)) else str(job.id)
         dead = DeadJob(task=name, id=id_, arguments={}, error=error)
         # The alert has the dead job's arguments, so it must not be kept if they are secret.
@@ -87,6 +104,14 @@ class Alert:
         with contextlib.suppress(CodecError):
             spec = self._spec(own_headers(job), keep)
         return (FollowUp(self._queue, payload, spec),)
+
+    def _call_of(self, job: Job) -> tuple[str, dict[str, Any] | None]:
+        """Return the name to report, and the arguments unless they are the job's payload."""
+        if self._subject is not None:
+            return self._subject.hooks.call_of(job) or (self._subject.name, None)
+        # An outbox may have the name of a task, for which an alert must not mistake it.
+        outbox = outbox_behind(job.queue)
+        return job.queue if outbox is None else f"outbox:{outbox}", None
 
     def _payload(self, dead: DeadJob) -> bytes:
         return encode_stored(self.task.signature.encode((dead,), {})[0])

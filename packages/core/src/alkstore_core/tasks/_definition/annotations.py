@@ -14,12 +14,13 @@ from types import FunctionType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final, ParamSpecArgs, ParamSpecKwargs, TypeVar
 
 from alkstore_core._codec.fields import SCALARS, has_fields
-from alkstore_core._codec.ignored import may_ignore, warn_of_ignored
+from alkstore_core._codec.ignored import Ignored, find_ignored, may_ignore, warn_of
 from alkstore_core._codec.jsontree import encoder_for
 from alkstore_core._codec.mismatch import explain
 from alkstore_core._codec.quoted_classes import has_quoted_class, ignores_quoted
 from alkstore_core._codec.structuring import structure_value
 from alkstore_core._codec.unset import PLAIN_JSON, unset_fields
+from alkstore_core._codec.zones import has_times
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import check_decodable, encode_stored, to_json
 from alkstore_core.support.logs import event
@@ -71,6 +72,7 @@ class ValueCodec:
         self._undefined: str | None = None
         self._problem: str | None = None
         self._sets: tuple[Any, bool] = Any, False
+        self._times: tuple[Any, bool] = Any, False
         self._quoted: tuple[Any, bool] = Any, False
         self._ignores: tuple[Any, bool] = Any, False
         self._has_taken_json = False
@@ -98,6 +100,13 @@ class ValueCodec:
         if self._sets[0] is not (kind := self.type):
             self._sets = kind, has_sets(kind)
         return self._sets[1] and not (ignores_quoted.get() and self.takes_json)
+
+    @property
+    def has_times(self) -> bool:
+        """Whether a value may contain a time, whose zone JSON would lose."""
+        if self._times[0] is not (kind := self.type):
+            self._times = kind, has_times(kind)
+        return self._times[1]
 
     @property
     def takes_json(self) -> bool:
@@ -177,15 +186,28 @@ class ValueCodec:
     def read(self, data: Any, name: str = "value", description: Any = None, place: str = "") -> Any:
         """Like `decode`, but warn of ignored fields, once for `place` or else for the owner."""
         value = self.decode(data, name, description)
-        if value is not data and type(data) not in SCALARS:
-            try:
-                if self._ignores[0] is not self._type:
-                    self._ignores = self._type, may_ignore(self._type)
-                if self._ignores[1]:
-                    warn_of_ignored(data, value, place or self._owner)
-            except Exception:  # noqa: BLE001, S110 - a warning must never fail a job.
-                pass
+        if ignored := self._ignored(data, value):
+            warn_of(ignored, place or self._owner)
         return value
+
+    def read_argument(self, data: Any, name: str) -> Any:
+        """Like `read`, but raise `CodecError` if a field seems to have been renamed."""
+        value = self.decode(data, name)
+        if ignored := self._ignored(data, value):
+            for each in ignored:
+                each.check_not_renamed()
+            warn_of(ignored, self._owner)
+        return value
+
+    def _ignored(self, data: Any, value: Any) -> list[Ignored] | None:
+        if value is data or type(data) in SCALARS:
+            return None
+        try:
+            if self._ignores[0] is not self._type:
+                self._ignores = self._type, may_ignore(self._type)
+            return find_ignored(data, value) if self._ignores[1] else None
+        except Exception:  # noqa: BLE001 - a class that cannot be inspected must not fail a job.
+            return None
 
     def decode_checkpoint(self, data: Any, description: Any = None, place: str = "") -> Any:
         """Like `read`, but give sets the same order in every run of a workflow."""

@@ -125,7 +125,7 @@ class DecoratedSignature(Signature):
             values[key], encoders[key] = value, self._codec(used)
             if used != (key if key in self._items else None):
                 call.setdefault("as", {})[key] = used
-        return {**payload, CALL_KEY: call}, self._describe(values, encoders)
+        return {**payload, CALL_KEY: call}, self._describe(values, payload, encoders)
 
     def _type_of(self, key: str) -> Any:
         is_inner = key not in self._codecs and key in self._items

@@ -26,11 +26,14 @@ class DeadJob:
     __module__ = released_in("_tasks.hooks", __name__)
 
     task: str
-    """The name of the dead job's task."""
+    """The name of the dead job's task. For a handler, the queue's name or `outbox:NAME`."""
     id: str
-    """The dead job's `TaskRef.id`."""
+    """The dead job's `TaskRef.id`. For a handler, the job's number."""
     arguments: dict[str, Any]
-    """The job's arguments by name, as plain JSON. Empty if they cannot be read."""
+    """The job's arguments by name, or a handler's payload, as plain JSON.
+
+    Empty if they cannot be read, or if the payload is not an object.
+    """
     error: str
     """The error of the job's last attempt, or else why the job died, such as expiry."""
 
@@ -62,6 +65,10 @@ class Hooks:
         if name in {"around", "on_enqueue"}:
             value = checked_functions(name, value)
         super().__setattr__(name, checked_on_dead(value) if name == "on_dead" else value)
+
+    def tenant(self) -> str:
+        """Describe the caller's tenant as `NAME=DIGEST` pairs between spaces, or else as ""."""
+        return ""
 
     def path_of(self, job: Job) -> str | None:  # noqa: ARG002
         """Return the first part of `call_of`, without importing the function."""

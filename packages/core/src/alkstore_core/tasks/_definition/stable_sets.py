@@ -6,11 +6,10 @@ The order of a set follows the hashes of its items, and each process hashes text
 from __future__ import annotations
 
 import itertools
-import typing
 from collections.abc import Set as AbstractSet
-from typing import TYPE_CHECKING, Any, Final, Self, get_args
+from typing import TYPE_CHECKING, Any, Final, Self
 
-from alkstore_core._codec.fields import SCALARS, class_of, fields_of, is_model, unwrap
+from alkstore_core._codec.fields import SCALARS, fields_of, is_model, may_contain
 from alkstore_core.tasks._definition.comparing import text_of
 from alkstore_core.tasks._definition.hashes import has_only_numbers, hash_varies
 
@@ -99,22 +98,7 @@ def with_stable_sets(value: Any) -> Any:
 
 def has_sets(annotation: Any) -> bool:
     """Return whether a value of this type may contain a set."""
-    pending, seen = [annotation], {}
-    while pending:
-        if id(each := unwrap(pending.pop())) in seen:
-            continue
-        seen[id(each)], kind = each, class_of(each)
-        if issubclass(kind, AbstractSet):
-            return True
-        pending += get_args(each)
-        if is_model(kind):
-            pending += [field.annotation for field in kind.model_fields.values()]
-        elif fields_of(kind) or issubclass(kind, tuple | dict):  # A `NamedTuple` or `TypedDict`.
-            try:
-                pending += typing.get_type_hints(kind).values()
-            except Exception:  # noqa: BLE001 - an annotation can be any expression.
-                return True
-    return False
+    return may_contain(annotation, lambda kind: issubclass(kind, AbstractSet))
 
 
 def in_sorted_order(items: Iterable[Any]) -> list[Any]:

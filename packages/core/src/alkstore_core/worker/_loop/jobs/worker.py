@@ -95,7 +95,7 @@ class Worker(Loop):
         )
         around = checked_middlewares(middlewares)
         call = wrapped(callee.call(threads), around)
-        executor = Executor(
+        self._executor = Executor(
             label,
             lambda run: call(run.handle),
             is_async=callee.is_async,
@@ -113,7 +113,7 @@ class Worker(Loop):
             log_fields=source(jobs.name),
             prefetch=check_flag("prefetch", prefetch),
         )
-        self._add(Route(jobs, executor, QueueGroup()))
+        self._add(Route(jobs, self._executor, QueueGroup()))
 
     @property
     def name(self) -> str:
