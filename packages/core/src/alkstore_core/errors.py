@@ -17,6 +17,7 @@ __all__ = [
     "CodecError",
     "CopyRefused",
     "DatabaseError",
+    "IdempotencyConflict",
     "InvalidArgument",
     "InvalidName",
     "InvalidSpec",
@@ -123,6 +124,16 @@ class InvalidArgument(DatabaseError):  # noqa: N818
     """
 
     not_written = True
+
+
+class IdempotencyConflict(InvalidArgument):
+    """An earlier call had this `idempotency_key` with other arguments. Nothing was written."""
+
+    ref: Any = None
+    """The `TaskRef` of the first call's job, or `None` if both calls were in the same batch."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), self.args  # A ref belongs to its App, which cannot be pickled.
 
 
 class NotSupported(DatabaseError):  # noqa: N818

@@ -14,6 +14,7 @@ from alkstore_core.queues import JobSource
 from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
 from alkstore_core.support.names import backing_queue
+from alkstore_core.support.unawaited import write_in
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
@@ -54,6 +55,7 @@ class Outbox:
         """The backing queue. Use it for stats, dead letters, redrive, sweep and wakes."""
         return self._backing
 
+    @write_in(None)
     async def enqueue(self, payload: Any, opts: EnqueueOpts | None = None) -> int:
         """Add a message to the outbox, commit it and return its id.
 

@@ -19,6 +19,7 @@ from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import check_label
 from alkstore_core.support.own_saves import note_read, note_save
 from alkstore_core.support.spawning import as_future
+from alkstore_core.support.unawaited import write_in
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -57,6 +58,7 @@ class StreamHandle:
         """The stream's name."""
         return self._name
 
+    @write_in(None)
     async def publish(self, payload: Any, headers: dict[str, str] | None = None) -> int:
         """Publish an event, commit it and return its offset.
 
@@ -69,6 +71,7 @@ class StreamHandle:
             await self._runtime.wait_to_write("publish", "publish_tx")
         return (await self._runtime.session().append(name, entries, wake=wake))[0]
 
+    @write_in(None)
     async def publish_with_key(
         self, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
@@ -83,6 +86,7 @@ class StreamHandle:
             await self._runtime.wait_to_write("publish_with_key", "publish_with_key_tx")
         return (await self._runtime.session().append(name, entries, wake=wake))[0]
 
+    @write_in(None)
     async def publish_many(self, payloads: Iterable[Any]) -> list[int]:
         """Publish one event per payload atomically and return the offsets in input order.
 

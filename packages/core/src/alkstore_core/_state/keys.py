@@ -10,6 +10,7 @@ from alkstore_core._job_records.outcomes import result_channel as result_channel
 from alkstore_core._store.records import channel, record, segment
 from alkstore_core.support.stored_names import (
     BEGUN_PREFIX,
+    DISPLACED_PREFIX,
     DUE_PREFIX,
     HEADER_PREFIX,
     JOB_PREFIX,
@@ -69,6 +70,11 @@ def once(ref: str, name: str) -> str:
 def unique(task: str, key_digest: str) -> str:
     """Return the key of the record that says which job holds a task's unique key."""
     return f"{UNIQUE_PREFIX}{segment(task)}/{key_digest}"
+
+
+def displaced(unique_key: str) -> str:
+    """Return the key of the record that names the cancelled job which has lost a unique key."""
+    return DISPLACED_PREFIX + unique_key.removeprefix(UNIQUE_PREFIX)
 
 
 def due(time: int, version: str) -> str:

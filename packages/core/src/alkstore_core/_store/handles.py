@@ -17,6 +17,8 @@ from alkstore_core._store.tx_methods import TxOps
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from alkstore_core.support.commit_guards import Guard
+
 T = TypeVar("T")
 
 
@@ -33,6 +35,10 @@ class BlockingTx(ABC):
     @abstractmethod
     def call(self, f: Callable[[Any], Awaitable[T]]) -> T:
         """Await `f` with the asynchronous handle, and return its result."""
+
+    def _guard_commit(self, problem: str) -> Guard | None:
+        """Implement `guard_commit`, for an async call that was given this handle by mistake."""
+        return self._tx._guard_commit(problem)  # noqa: SLF001 - the same handle
 
 
 class Joined(ABC):

@@ -24,6 +24,7 @@ from django.db.backends.signals import connection_created
 from django.db.models import Model
 
 from alkstore_core._attempts.deliberate import imposed_failure
+from alkstore_core._job_records.ids import digest
 from alkstore_core._store.joined import loop_is_running
 from alkstore_core.django._settings import tenant_attributes
 from alkstore_core.support.native_threads import JOB_THREAD
@@ -157,6 +158,19 @@ def is_tenant_elsewhere() -> bool:
     if track_connections() and not any(map(_attributes, _connections_of(*threads))):
         return False
     return not any(map(_tenant_of, connections.all(initialized_only=True)))
+
+
+def tenant_digests() -> str:
+    """Implement `Hooks.tenant` for the calling thread's connections."""
+    return " ".join(
+        f"{digest(f'{each.alias}.{name}')[:8]}={digest(_identity(value))[:16]}"
+        for each in connections.all(initialized_only=True)
+        for name, value in _tenant_of(each).items()
+    )
+
+
+def _identity(tenant: object) -> str:
+    return str(tenant.pk if isinstance(tenant, Model) else tenant)
 
 
 def check_tenant(connection: Any) -> None:

@@ -27,7 +27,8 @@ class ShortcutSession:
         In any other case, or to decline, store nothing and return `None`. The TTL of `key` is
         short, so it cannot overflow.
 
-        Declining while there is a record `cancel/HOLDER` lets core warn about the dropped call.
+        Decline if there is a record `cancel/HOLDER`, or if the holder has the header
+        `alkstore-inbox`. Such a job may have been cancelled, and must then lose its key.
         """
         return None
 

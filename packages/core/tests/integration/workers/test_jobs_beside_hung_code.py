@@ -11,7 +11,7 @@ from waiting import until
 
 from alkstore_core import App, Fail, JobHandle, QueueOpts, StopToken, current_job
 from alkstore_core._app.activity import Activity
-from alkstore_core._attempts.calls import POLL_S
+from alkstore_core.support.job_calls import POLL_S
 from alkstore_core.worker._tasks import thread_limit
 
 pytestmark = on_memory

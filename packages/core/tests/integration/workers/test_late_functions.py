@@ -11,9 +11,9 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, EnqueueOpts, JobHandle, current_job
-from alkstore_core._attempts.calls import POLL_S
 from alkstore_core._state.consumers import ConsumerKeys, report_in
 from alkstore_core._store.records import Records
+from alkstore_core.support.job_calls import POLL_S
 from alkstore_core.worker._loop.jobs import late_success
 
 

@@ -12,6 +12,7 @@ from alkstore_core.support.stored_names import (
     KEY_HEADER,
     LOCK_HEADER,
     RATE_HEADER,
+    TENANT_HEADER,
     TIMEOUT_HEADER,
     UNIQUE_HEADER,
 )
@@ -50,9 +51,11 @@ def options_in_headers(job: Job) -> dict[str, Any]:
 
 
 def headers_to_copy(job: Job, reserved: Collection[str] = ()) -> dict[str, str]:
-    """Return the application's headers without the trace context, and the `reserved` ones."""
+    """Return the tenant, the `reserved` headers, and the application's without trace context."""
     return {
         name: value
         for name, value in (job.headers or {}).items()
-        if name in reserved or not (keys.is_reserved(name) or _TRACE.fullmatch(name))
+        if name in reserved
+        or name == TENANT_HEADER
+        or not (keys.is_reserved(name) or _TRACE.fullmatch(name))
     }

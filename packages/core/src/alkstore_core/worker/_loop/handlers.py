@@ -17,6 +17,7 @@ from alkstore_core.headers import unset_in
 from alkstore_core.jobs import JobHandle
 from alkstore_core.payload import check_decodable, decode_payload
 from alkstore_core.store import Store
+from alkstore_core.support.job_calls import check_writes
 from alkstore_core.support.sentry_scopes import adopt_scopes
 from alkstore_core.transactions import TxHandle
 from alkstore_core.values import Job, StreamEvent
@@ -260,6 +261,8 @@ async def _checked_await(call: Awaitable[object], who: str = "handler") -> objec
     """Await a call, validate its result, and raise any cancellation that is still pending."""
     if (answer := await call) is not None:
         checked_result(answer, who)
+    if who == "handler":  # A middleware also wraps tasks, which have their own check.
+        check_writes()
     if is_cancelled():
         await asyncio.sleep(0)
     return answer
@@ -276,7 +279,9 @@ def is_cancelled() -> bool:
 
 
 def _checked_call(function: Handler, arguments: list[Any], keywords: dict[str, Any]) -> object:
-    return checked_result(function(*arguments, **keywords))
+    result = checked_result(function(*arguments, **keywords))
+    check_writes()
+    return result
 
 
 def checked_result(result: object, who: str = "handler") -> object:

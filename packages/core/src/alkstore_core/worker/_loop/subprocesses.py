@@ -11,14 +11,14 @@ import contextlib
 import functools
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._attempts.calls import CALLS
+from alkstore_core.support.job_calls import CALLS
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     import psutil
 
-    from alkstore_core._attempts.calls import Calls
+    from alkstore_core.support.job_calls import Calls
 
 
 class Subprocess:

@@ -11,11 +11,11 @@ import logging
 import math
 from typing import TYPE_CHECKING, cast
 
-from alkstore_core._attempts.calls import is_running
 from alkstore_core._job_records import layout
 from alkstore_core._job_records.clean_ups import claim_leases
 from alkstore_core._process.timers import Alarm, Retrier
 from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.support.job_calls import is_running
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog
 from alkstore_core.worker._loop.stand_in import STAND_IN

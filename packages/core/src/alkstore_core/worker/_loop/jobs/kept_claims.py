@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from attrs import define
 
-from alkstore_core._attempts.calls import is_running
 from alkstore_core.queues import CHUNK
+from alkstore_core.support.job_calls import is_running
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Claim, Engine, Session

@@ -1,5 +1,7 @@
 """Delay a claimed clean-up while the work that it undoes may still be running.
 
+A job that has taken its unique key from a cancelled job waits for that job in the same way.
+
 The worker that delays a clean-up polls that work, and makes the job ready once it has stopped. The
 delay itself is short, so that another worker takes over if this one stops.
 """
@@ -9,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+from itertools import chain
 from typing import TYPE_CHECKING, Final
 
 from attrs import define
@@ -23,7 +26,7 @@ from alkstore_core.support.logs import job_event
 from alkstore_core.support.stored_names import WAITING_CLEAN_UP_PREFIX
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
     from alkstore_core._state.flows.unstopped import Unstopped
     from alkstore_core._store.records import Records
@@ -73,7 +76,18 @@ class CleanUpGate:
             if copy := replacement(run.job, must_wait=work is not None):
                 delayed[run] = Settlement(copy.queue, run.handle.claim, "ack", jobs=(copy,))
             elif work:
-                delayed[run] = self._delay(run, work)
+                delayed[run] = self._delay(run, undone_by(run.job), work)
+            else:
+                self._waiting.pop(run.ref, None)
+        return delayed
+
+    async def delay_for(self, cancelled: Mapping[Run, list[str]]) -> dict[Run, Settlement]:
+        """Return a settlement that delays each job whose cancelled jobs have yet to stop."""
+        search = await find_unstopped(self._records, chain.from_iterable(cancelled.values()))
+        delayed = {}
+        for run, refs in cancelled.items():
+            if work := search.first_of(refs):
+                delayed[run] = self._delay(run, refs, work)
             else:
                 self._waiting.pop(run.ref, None)
         return delayed
@@ -88,19 +102,19 @@ class CleanUpGate:
             if not self._waiting:
                 self._added.clear()
 
-    def _delay(self, run: Run, work: Unstopped) -> Settlement:
+    def _delay(self, run: Run, undone: list[str], work: Unstopped) -> Settlement:
         job, ref = run.job, run.ref
         if ref not in self._waiting:
             # `drain` on a blocking connection has no event loop, and does not poll.
             loop = asyncio._get_running_loop()  # noqa: SLF001 - documented, and does not raise.
-            self._waiting[ref] = _Waiting(undone_by(job), loop.time() if loop else 0)
+            self._waiting[ref] = _Waiting(undone, loop.time() if loop else 0)
             self._pause = FIRST_POLL_S
             self._added.set()
+        self._waiting[ref].undone = undone
         if (job.claimed_at or 0) - job.created_at >= LONG_S and not self._waiting[ref].is_logged:
             self._waiting[ref].is_logged = True
             _log.warning(
-                "%s: job %d is a clean-up, and still waits for %s; if that hangs, restart its "
-                "worker",
+                "%s: job %d still waits for %s; if that hangs, restart its worker",
                 *(run.route.executor.label, job.id, work.text),
                 extra=job_event("workflow.clean_up_waits", job),
             )

@@ -38,7 +38,15 @@ class Calls:
     As a context manager, it adds itself to `CALLS`.
     """
 
-    __slots__ = ("_token", "has_ended", "is_overdue", "processes", "threads", "was_told")
+    __slots__ = (
+        "_token",
+        "has_ended",
+        "is_overdue",
+        "lost_write",
+        "processes",
+        "threads",
+        "was_told",
+    )
 
     def __init__(self) -> None:
         self.threads: dict[object, bool] = {}
@@ -51,6 +59,8 @@ class Calls:
         """Whether the calls should stop, because they have timed out or are no longer awaited."""
         self.was_told: bool = False
         """Whether the step has seen that, so that its value may be incomplete."""
+        self.lost_write: str | None = None
+        """Describes a write that the function has dropped without awaiting it."""
 
     def __enter__(self) -> None:
         self._token = CALLS.set((*CALLS.get(), self))
@@ -92,6 +102,13 @@ class Calls:
 
 CALLS: Final[ContextVar[tuple[Calls, ...]]] = ContextVar("alkstore_calls", default=())
 """The calls of the current attempt or event, followed by those of its current step."""
+
+
+def check_writes() -> None:
+    """Raise if the attempt, step or event that has just returned has dropped one of its writes."""
+    if (blocks := CALLS.get()) and (problem := blocks[-1].lost_write):
+        blocks[-1].lost_write = None
+        raise RuntimeError(f"{problem}; await it, or call its synchronous form")
 
 
 def is_running(task: asyncio.Task[Any] | None) -> bool:
