@@ -18,7 +18,7 @@ from alkstore_core import (
 )
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records, segment
-from alkstore_core.cli._errors import INPUT_ERRORS, say
+from alkstore_core.cli._errors import INPUT_ERRORS, invalid_argument_as, say
 from alkstore_core.cli._input import stdin_payload, stdin_payloads
 from alkstore_core.cli._open_store import opened
 from alkstore_core.cli._params import (
@@ -116,7 +116,8 @@ def enqueue(
 
     With --lines, each batch is one transaction and its ids are printed after it commits.
 
-    With --idempotency-key, the first call's ref is printed instead of an id.
+    With --idempotency-key, the first call's ref is printed instead of an id. A repeat with another
+    payload is an error.
     """
     once = {name: options.pop(name) for name in ("idempotency_key", "idempotency_ttl")}
     has_key = once["idempotency_key"] is not None
@@ -259,7 +260,9 @@ async def _enqueue_once(
             await reject_short_name(store, name, payload)
         is_task = name in (await TaskNames.read(store)).defaults
         task = name if is_task else split_task_queue(name)[0]
-        first, is_duplicate = await enqueue_once(store, queue, payload, opts, task, once)
+        # A key that had other arguments is no database error, which a script would retry.
+        with invalid_argument_as(click.UsageError):
+            first, is_duplicate = await enqueue_once(store, queue, payload, opts, task, once)
         if is_duplicate:
             say("nothing was enqueued, because an earlier call had the same idempotency key")
         report(ref_id(first), {"ref": ref_id(first), "duplicate": is_duplicate}, as_json=as_json)
