@@ -20,8 +20,7 @@ T = TypeVar("T")
 _SAVEPOINT: Final = "SAVEPOINT alkstore_block"
 """Nested blocks can share a name, because it always refers to the innermost savepoint."""
 
-_outermost: Final[weakref.WeakKeyDictionary[Any, weakref.WeakValueDictionary[Any, asyncio.Lock]]]
-_outermost = weakref.WeakKeyDictionary()
+_outermost: Final[weakref.WeakKeyDictionary[Any, Any]] = weakref.WeakKeyDictionary()
 """For each view, the lock of its outermost blocks on each event loop."""
 _nested: Final[ContextVar[asyncio.Lock | None]] = ContextVar("alkstore_savepoint", default=None)
 """The lock of the blocks directly inside the current one."""
