@@ -48,7 +48,6 @@ async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, r
     assert ["total", "6", "18", "12"] in rows
     log = next(tmp_path.glob("*/worker.log")).read_text()
     assert "killed by SIGKILL" in log
-    assert "foreign_keys" not in log
     _, command, flag, url = shlex.split(re.search(r".* web .*", ran.stdout)[0])
     assert ("web", "--url") == (command, flag)
     async with open_store(options[1] if options else url) as store:

@@ -9,7 +9,6 @@ from alkstore_sqlite import prepare_engine
 
 url = make_url(os.environ["ALKSTORE_URL"])
 if url.get_backend_name() == "sqlite":
-    url = url.difference_update_query(["foreign_keys"])  # Only the store takes this option.
     engine = prepare_engine(create_async_engine(url.set(drivername="sqlite+aiosqlite")))
 else:
     engine = create_async_engine(url.set(drivername="postgresql+asyncpg"))

@@ -35,7 +35,7 @@ def main() -> int:
         parser.error("--url must start with postgresql:// or sqlite:///")
 
     output = Path(tempfile.mkdtemp(prefix="alkstore-demo-"))
-    default = f"sqlite:///{output}/census.db?timeout=60&foreign_keys=true"
+    default = f"sqlite:///{output}/census.db?timeout=60"
     url = os.environ["ALKSTORE_URL"] = options.url or default
     from scenario import run  # noqa: PLC0415 - the application reads ALKSTORE_URL on import
 

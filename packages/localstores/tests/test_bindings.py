@@ -137,6 +137,21 @@ def test_a_malformed_kv_binding_is_invalid(binding):
     assert "BINDING_CONFIG_INVALID" == caught.value.code
 
 
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        ('{"token": "secret" "dataDir": "/a"}', "not valid JSON: Expecting ',' .* column 20"),
+        ('["secret"]', "not a JSON object"),
+    ],
+)
+def test_the_error_tells_invalid_json_from_another_value(text, problem):
+    """The message has the parser's reason and position, but none of the variable's text."""
+    with pytest.raises(LocalStoreError, match=problem) as refusal:
+        kv_binding("cache", environ(cache=text))
+    assert "secret" not in str(refusal.value)
+    assert refusal.value.__context__ is None
+
+
 def test_a_legacy_queue_binding_is_rejected(tmp_path):
     """An environment variable configures a queue with the service `local-queue`, which only older
     releases supported. `LocalHttpQueue.from_binding` raises BINDING_CONFIG_INVALID and creates no

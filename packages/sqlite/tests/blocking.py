@@ -89,7 +89,9 @@ def blocking_calls(monkeypatch):
 
     def watched_connect(*args, **kwargs):
         detector.look("sqlite3.connect")
-        kwargs.setdefault("factory", factory)
+        given = kwargs.get("factory", sqlite3.Connection)
+        is_plain = given is sqlite3.Connection
+        kwargs["factory"] = factory if is_plain else type(given.__name__, (given, factory), {})
         return connect(*args, **kwargs)
 
     def watched_sleep(seconds):

@@ -103,14 +103,15 @@ def _read(name: str, environ: Mapping[str, str] | None, service: str) -> tuple[s
             f"there is no binding {name!r}",
             hint=f"set {where} to the binding's JSON",
         )
+    problem = "it is not a JSON object"
     try:
         fields = json.loads(text.removeprefix("\ufeff"))
-    except (ValueError, RecursionError):
+    except (ValueError, RecursionError) as error:
         # Raise the error after this block. Raising here would chain the JSON error, which holds the
         # variable's text and so may expose a token.
-        fields = None
+        fields, problem = None, f"it is not valid JSON: {error}"
     if not isinstance(fields, dict):
-        raise _invalid(where, "it is not a JSON object")
+        raise _invalid(where, problem)
     found = fields.get("service")
     if found == _LEGACY_QUEUE and service == QUEUE_SERVICE:
         raise _invalid(

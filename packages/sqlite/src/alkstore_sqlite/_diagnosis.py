@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 import sqlite3
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core import Finding
-from alkstore_core.sql.drivers.sqlite_mounts import mount_problem
 from alkstore_core.sql.drivers.sqlite_wal import Checkpointer, has_reset_bug
 
 if TYPE_CHECKING:
@@ -25,10 +23,7 @@ SQLite normally checkpoints at about 4 MB.
 
 async def diagnose(file: FileIdentity) -> list[Finding]:
     """Return findings about the file; none when it is healthy."""
-    findings = [*_hard_links(file.path), *await _large_log(file)]
-    if problem := await asyncio.to_thread(mount_problem, file.path):
-        findings.append(Finding(code="sqlite.file.mounted", severity="error", message=problem))
-    return findings
+    return [*_hard_links(file.path), *await _large_log(file)]
 
 
 def advisories() -> list[Finding]:

@@ -27,6 +27,10 @@ def _flag(_: object, attribute: attrs.Attribute[bool], value: object) -> None:
         raise ValueError(message)  # noqa: TRY004 - like every other invalid option
 
 
+def _true_if_none(value: bool | None) -> bool:
+    return True if value is None else value
+
+
 def check_synchronous(value: object) -> None:
     """Check that a `synchronous` setting lets commits survive a process crash.
 
@@ -68,11 +72,5 @@ class SqliteOpts:
     migrate: bool = attrs.field(default=True, validator=_flag)
     """Whether opening the store creates or upgrades its tables."""
 
-    foreign_keys: bool | None = attrs.field(
-        default=None, validator=attrs.validators.optional(_flag)
-    )
-    """Whether `tx.connection` enforces foreign keys and runs their cascades.
-
-    `None` keeps SQLite's default, which is off. The store then logs one warning if you use that
-    connection in a file that declares foreign keys.
-    """
+    foreign_keys: bool = attrs.field(default=True, converter=_true_if_none, validator=_flag)
+    """Whether `tx.connection` enforces foreign keys and runs their cascades."""

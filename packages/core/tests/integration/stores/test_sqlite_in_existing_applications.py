@@ -22,19 +22,17 @@ not_on_windows = pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX
     ("mounted", "is_unsafe"),
     [(["/app.db"], True), ([""], False), (["/app.db", "/app.db-wal", "/app.db-shm"], False)],
 )
-async def test_a_file_that_is_mounted_alone_is_reported(
-    tmp_path, monkeypatch, caplog, mounted, is_unsafe
-):
-    """The store still works, but logs an error and has a finding that fails `doctor`."""
+async def test_a_file_that_is_mounted_alone_is_refused(tmp_path, monkeypatch, mounted, is_unsafe):
+    """The store refuses to open, before it writes anything."""
     (folder := tmp_path.resolve() / "my data").mkdir()
     escaped = str(folder).replace(" ", "\\040")
     monkeypatch.setattr(sqlite_mounts, "MOUNTS", table := tmp_path / "mountinfo")
     table.write_text("".join(f"{n} 9 8:1 /a {escaped}{m} rw\n" for n, m in enumerate(mounted)))
-    async with open_store(f"sqlite:///{folder}/app.db") as store:
-        assert await store.queue("mail").enqueue(1)
-        findings = [(each.code, each.severity) for each in await store.diagnose()]
-    assert findings == [("sqlite.file.mounted", "error")] * is_unsafe
-    assert caplog.text.count("mount the directory") == is_unsafe
+    refusal = pytest.raises(DatabaseError, match="mount the directory")
+    with refusal if is_unsafe else contextlib.nullcontext():
+        async with open_store(f"sqlite:///{folder}/app.db") as store:
+            assert await store.queue("mail").enqueue(1)
+    assert (folder / "app.db").exists() != is_unsafe
 
 
 @not_on_windows

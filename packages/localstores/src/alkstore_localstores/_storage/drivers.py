@@ -7,6 +7,7 @@ import time
 from typing import TYPE_CHECKING, Literal, Protocol, TypeVar
 
 from alkstore_core.sql.drivers.dbapi import Fault, retry_pause
+from alkstore_core.sql.drivers.sqlite_locks import LockingConnection
 from alkstore_core.sql.drivers.sqlite_wal import pragmas
 from alkstore_localstores.errors import BINDING_SETUP_FAILED, LocalStoreError
 
@@ -38,7 +39,7 @@ class Dbapi(Protocol):
         """Classify an error as a busy database, a broken connection or a failed statement."""
 
 
-class SqliteConnection(sqlite3.Connection):
+class SqliteConnection(LockingConnection):
     """A connection whose `close` also calls `release`, to drop our own locks on the file."""
 
     release: Callable[[], None] | None = None
@@ -91,6 +92,8 @@ class SqliteDbapi:
             )
             for setting in pragmas("FULL"):
                 connection.execute(setting)
+            if mode == "wal":
+                retry_while_busy(connection.mark_in_use, self)
         except BaseException:
             connection.close()
             raise

@@ -9,7 +9,7 @@ import sqlite3
 import uuid
 from typing import TYPE_CHECKING
 
-from alkstore_core.sql.drivers.sqlite_mounts import log_mount_problem
+from alkstore_core.sql.drivers.sqlite_mounts import mount_problem
 from alkstore_core.sql.drivers.sqlite_wal import Checkpointer, check_version
 from alkstore_localstores._storage import guard, registry
 from alkstore_localstores._storage.driver_lookup import find
@@ -17,7 +17,11 @@ from alkstore_localstores._storage.drivers import BUSY_SECONDS, retry_while_busy
 from alkstore_localstores._storage.formats import COMPILER, SET_MARKER
 from alkstore_localstores._storage.probe import has_schema, probe, refused
 from alkstore_localstores._storage.process_locks import opening_lock
-from alkstore_localstores.errors import LOCAL_FILESYSTEM_ERROR, LocalStoreError
+from alkstore_localstores.errors import (
+    BINDING_SETUP_FAILED,
+    LOCAL_FILESYSTEM_ERROR,
+    LocalStoreError,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -85,7 +89,9 @@ class Opener:
                 check_version()
             if self._key is None:
                 self._path = real_name(self._given)
-                log_mount_problem(self._path)
+                if problem := mount_problem(self._path):
+                    context = {"file": self._path}
+                    raise LocalStoreError(BINDING_SETUP_FAILED, problem, context=context)
                 make_directory(os.path.dirname(self._path))  # noqa: PTH120
             with opening_lock(os.path.dirname(self._path), BUSY_SECONDS):  # noqa: PTH120
                 release = self._acquire()

@@ -2,18 +2,13 @@
 
 from __future__ import annotations
 
-import logging
 import os
 import re
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from alkstore_core.support.logs import event
-
 MOUNTS: Final = Path("/proc/self/mountinfo")
 """Linux's list of mounts. `os.path.ismount` misses those that stay within one filesystem."""
-
-_log = logging.getLogger("alkstore.sqlite")
 
 
 class _Mount(NamedTuple):
@@ -34,16 +29,10 @@ def mount_problem(path: str) -> str | None:
     if _is_mounted_onto_itself(mounted[file], mounts):
         return None
     return (
-        f"{path} is mounted as a single file, so its write-ahead log stays in this container: "
-        "commits are lost if anything outside opens the file, or if the container is removed after "
-        "a crash; mount the directory that contains it instead"
+        f"{path} is mounted as a single file, so its write-ahead log would stay in this container "
+        "and commits could be lost; stop the processes that use the file cleanly, which copies "
+        "their logs into it, and mount the directory that contains it instead"
     )
-
-
-def log_mount_problem(path: str) -> None:
-    """Log `mount_problem`. Opening goes on, because one such container works by itself."""
-    if problem := mount_problem(path):
-        _log.error("%s", problem, extra=event("sqlite.file_mounted"))
 
 
 def _is_mounted_onto_itself(mount: _Mount, mounts: dict[str, _Mount]) -> bool:

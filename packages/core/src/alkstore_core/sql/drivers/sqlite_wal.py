@@ -22,6 +22,7 @@ from typing import Final
 
 from alkstore_core.errors import DatabaseError
 from alkstore_core.sql.drivers.dbapi import retry_pause
+from alkstore_core.sql.drivers.sqlite_locks import BEGIN_WRITE, LockingConnection
 from alkstore_core.support.platforms import sqlite_uri
 from alkstore_core.support.proxies import unproxied
 
@@ -189,7 +190,13 @@ class Checkpointer:
 
     def _connect(self) -> sqlite3.Connection:
         uri = sqlite_uri(self._path, "rw")
-        return unproxied(sqlite3.connect(uri, uri=True, timeout=0, isolation_level=None))
+        connection = unproxied(
+            sqlite3.connect(
+                uri, uri=True, timeout=0, isolation_level=None, factory=LockingConnection
+            )
+        )
+        connection.path = self._path
+        return connection
 
     def _log_state(self) -> tuple[int, int] | None:
         try:
@@ -203,7 +210,7 @@ def _lock(connection: sqlite3.Connection) -> None:
     deadline = time.monotonic() + _LOCK_SECONDS
     while True:
         try:
-            connection.execute("BEGIN IMMEDIATE")
+            connection.execute(BEGIN_WRITE)
         except sqlite3.Error as error:
             if not _is_busy(error) or time.monotonic() >= deadline:
                 raise
