@@ -58,7 +58,7 @@ def test_included_files_are_linked(name):
 
 
 def test_the_alembic_filter_keeps_the_tables(tmp_path):
-    """With the guide's `env.py`, autogenerate proposes no change to alkstore's tables."""
+    """With the guide's `env.py`, an Alembic without plugins leaves alkstore's tables alone."""
     app = App(url := f"sqlite:///{tmp_path}/app.db")
     app.open_sync()
     app.close_sync()
@@ -70,6 +70,8 @@ def test_the_alembic_filter_keeps_the_tables(tmp_path):
         environment = EnvironmentContext(Config(), ScriptDirectory(tmp_path), fn=lambda *_: [])
         with engine.connect() as connection, environment:
             names["do_run_migrations"](connection)
+            plugins = ["alembic.autogenerate.*", "~alembic.autogenerate.alkstore"]
+            environment.get_context().opts["autogenerate_plugins"] = plugins
             return compare_metadata(environment.get_context(), metadata)
 
     assert proposed(code) == []

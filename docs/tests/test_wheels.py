@@ -125,7 +125,8 @@ def test_wheel_has_its_package_and_licence(house, name):
         names = archive.namelist()
         info = f"{package}-{MEMBERS[name]['version']}.dist-info"
         metadata = HeaderParser().parsestr(archive.read(f"{info}/METADATA").decode())
-    assert {package, info} == {n.split("/")[0] for n in names}
+    plugins = ["alkstore_alembic.py"] if name == "alkstore-core" else []
+    assert {package, info, *plugins} == {n.split("/")[0] for n in names}
     assert f"{package}/py.typed" in names
     assert f"{info}/licenses/LICENSE" in names
     assert not [n for n in names if re.search(r"(^|/)(tests?|test_.*|conftest\.py)(/|$)", n)]

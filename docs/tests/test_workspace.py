@@ -98,7 +98,9 @@ def test_each_distribution_has_the_standard_layout(member):
     """
     project = PROJECTS[member]
     package = member / "src" / project["name"].replace("-", "_")
-    assert [package] == [p for p in (member / "src").iterdir() if p.suffix != ".egg-info"]
+    found = {p for p in (member / "src").iterdir() if p.suffix != ".egg-info"}
+    # Core's Alembic plugin is a module of its own, so that Alembic does not import core.
+    assert {package} == {p for p in found if p.name not in {"alkstore_alembic.py", "__pycache__"}}
     for name in ("__init__.py", "py.typed"):
         assert (package / name).is_file(), name
     for name in ("README.md", "CHANGELOG.md", "changelog.d", "tests"):

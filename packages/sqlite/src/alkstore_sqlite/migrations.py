@@ -15,8 +15,8 @@ __all__ = ["leave_out"]
 def leave_out() -> Callable[..., bool]:
     """Return an `include_name` filter that hides alkstore's tables from Alembic.
 
-    Pass it as `context.configure(..., include_name=leave_out())` in `env.py`. Without it,
-    `alembic revision --autogenerate` proposes to drop the tables, and every job with them.
+    Pass it as `context.configure(..., include_name=leave_out())` in `env.py`. Alembic before
+    1.18 needs it, or `alembic revision --autogenerate` proposes to drop the tables with every job.
     """
 
     def include_name(name: str | None, kind: str, _: object) -> bool:
