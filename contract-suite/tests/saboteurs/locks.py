@@ -193,9 +193,8 @@ def _kept_on(kind):
     return leave
 
 
-async def _strict_leave(real, self):
-    if not await self.release():
-        raise DatabaseError("the lease has lapsed")
+def _another_error(real, self, when):
+    return DatabaseError("the lease has lapsed")
 
 
 SABOTEURS = {
@@ -256,7 +255,10 @@ SABOTEURS = {
     "locks.rollback": Saboteur(primitive("rollback", _unlocking_rollback), stateful=True),
     "locks.renew.extends": Saboteur(
         arguments("renew", lambda name, token, ttl: (name, token, min(ttl, 99))),
-        also={"numbers.saturate_renew": "that is longer still"},
+        also={
+            "numbers.saturate_renew": "that is longer still",
+            "locks.block.releases": "entering a block renews",
+        },
         stateful=True,
     ),
     "locks.renew.resets": Saboteur(
@@ -290,6 +292,7 @@ SABOTEURS = {
             ),
         ),
         also={
+            "locks.block.lapsed": "the block renews its lease a second late",
             "locks.race": "there a renewal comes a second too late",
             "scheduler.lost": "a leader whose lease has lapsed goes on",
             "scheduler.takeover": "it does not make way",
@@ -325,5 +328,5 @@ SABOTEURS = {
     "locks.block.cancelled": Saboteur(
         core("locks:Lock.__aexit__", _kept_on(asyncio.CancelledError))
     ),
-    "locks.block.lapsed": Saboteur(core("locks:Lock._leave", _strict_leave), stateful=True),
+    "locks.block.lapsed": Saboteur(core("locks:Lock._lost", _another_error), stateful=True),
 }

@@ -1,6 +1,7 @@
 """Named locks: expired handles, and releasing a lock during a transaction."""
 
 import asyncio
+import contextlib
 
 import pytest
 
@@ -15,9 +16,10 @@ async def patient(path):
         yield store
 
 
-async def leave(lock, error=None) -> None:
-    """Enter the lock's block and leave it, with or without an error."""
+async def leave(store, lock, transactions, error=None) -> None:
+    """Begin a transaction in the lock's block, and leave the block with or without an error."""
     async with lock:
+        await transactions.enter_async_context(store.begin_tx())
         if error is not None:
             raise error
 
@@ -28,9 +30,9 @@ async def test_leaving_a_lock_block_inside_a_transaction_raises(patient):
     block raises at once, and the named lock stays held.
     """
     lock = await patient.try_lock("l", "me", 60)
-    async with asyncio.timeout(10), patient.begin_tx():
+    async with asyncio.timeout(10), contextlib.AsyncExitStack() as transactions:
         with pytest.raises(DatabaseError, match="end the transaction before leaving"):
-            await leave(lock)
+            await leave(patient, lock, transactions)
     assert await lock.release()
 
 
@@ -40,10 +42,19 @@ async def test_an_exception_in_a_lock_block_inside_a_transaction_propagates(pati
     The KeyError propagates without delay.
     """
     lock = await patient.try_lock("l", "me", 60)
-    async with asyncio.timeout(10), patient.begin_tx():
+    async with asyncio.timeout(10), contextlib.AsyncExitStack() as transactions:
         with pytest.raises(KeyError):
-            await leave(lock, KeyError())
+            await leave(patient, lock, transactions, KeyError())
     assert ["l"] == [lease.name for lease in await patient.locks()]
+
+
+async def test_entering_a_lock_block_inside_a_transaction_raises(patient):
+    """The block's first renewal would wait for the caller's own transaction."""
+    lock = await patient.try_lock("l", "me", 60)
+    async with asyncio.timeout(10), patient.begin_tx():
+        with pytest.raises(DatabaseError, match="entering a lock's block"):
+            await lock.__aenter__()
+    assert await lock.release()
 
 
 async def test_an_old_lock_object_does_nothing_after_the_lock_is_acquired_again(store, clock):

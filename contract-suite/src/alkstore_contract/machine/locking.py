@@ -12,7 +12,7 @@ from alkstore_contract.machine.calls import Call, Client, raised, value_of
 from alkstore_contract.machine.compare import expected
 from alkstore_contract.machine.machine import Machine
 from alkstore_contract.machine.steps import step, where, which, who
-from alkstore_core import Closed
+from alkstore_core import Closed, LeadershipLost
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -119,6 +119,8 @@ class Locking(Machine):
             return "left"
 
         def check(answer: Answer) -> str:
+            if not self._leased(lock):
+                return raised(answer, LeadershipLost)
             outcome = raised(answer, _BlockError) if fails else str(value_of(answer))
             self.model.locks.release(self.now, lock.name, lock.token)
             return outcome

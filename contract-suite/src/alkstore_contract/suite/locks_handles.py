@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from typing import TYPE_CHECKING
 
 from alkstore_contract.expect import expect, expect_equal, expect_raises
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._steps import lock
+from alkstore_core import LeadershipLost
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -201,9 +203,30 @@ async def block_cancelled(case: Case) -> None:
 
 @prop("locks.block.lapsed", decided="Locks")
 async def block_lapsed(case: Case) -> None:
-    """Leaving the block of an expired lock does not raise or affect a newer lease."""
+    """A block that has lost its lock raises `LeadershipLost`, and does not affect a newer lease."""
     store = await case.store()
-    async with await lock(store, "lock", "owner", 60):
+    old = await lock(store, "lock", "owner", 60)
+    inside, done = asyncio.Event(), asyncio.Event()
+
+    async def hold() -> None:
+        try:
+            async with old:
+                inside.set()
+                # The loss cancels the block, which must not end before the newer lease begins.
+                with contextlib.suppress(asyncio.CancelledError):
+                    await done.wait()
+                await done.wait()
+        finally:
+            inside.set()
+
+    holding = asyncio.create_task(hold())
+    try:
+        await inside.wait()
         await case.advance(61)
         new = await lock(store, "lock", "owner", 60)
+    finally:
+        done.set()
+        await asyncio.wait([holding])
+    with expect_raises(LeadershipLost, "the end of the block"):
+        holding.result()
     expect_equal(await _leases(store), [("owner", new.token, 1_700_000_121)], "the newer lease")

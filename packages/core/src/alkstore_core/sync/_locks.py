@@ -19,7 +19,8 @@ if TYPE_CHECKING:
 class SyncLock(LockHandle):
     """The synchronous version of `Lock`. It expires silently unless it is renewed.
 
-    A `with` block releases it on exit.
+    A `with` block renews it, and releases it on exit. A thread cannot be interrupted, so a block
+    that loses the lock all the same raises `LeadershipLost` only at its end.
     """
 
     __slots__ = ("_bridge", "_lock")
@@ -38,6 +39,8 @@ class SyncLock(LockHandle):
         return self._bridge.finish(self._lock.release, self._lock.release)
 
     def __enter__(self) -> Self:
+        lock = self._lock
+        self._bridge.take(lock._enter, lambda _: lock._leave(), lambda _: None)  # noqa: SLF001 - its own lock
         return self
 
     def __exit__(

@@ -5,9 +5,9 @@ import contextlib
 import math
 
 from alkstore_core import StopToken, Store
+from alkstore_core._runtime.stand_in import _StandIn
 from alkstore_core.support.native_threads import SPAWN
 from alkstore_core.worker import App, DeadJob, current_job
-from alkstore_core.worker._loop.stand_in import _StandIn
 
 from . import probe
 from .engine import FaultyEngine

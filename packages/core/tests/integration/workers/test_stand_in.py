@@ -13,7 +13,7 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, QueueOpts, current_job, open_store
-from alkstore_core.worker._loop.stand_in import STAND_IN
+from alkstore_core._runtime.stand_in import STAND_IN
 from alkstore_postgres import PostgresStore
 
 CLAIM_S = 3
