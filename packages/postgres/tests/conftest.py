@@ -6,7 +6,7 @@ import asyncpg
 import pytest
 from postgres_fixtures import *  # noqa: F403
 
-from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres import PostgresStore
 from alkstore_postgres._notify.signals import PostgresSignals
 
 collect_ignore = ["cluster"]
@@ -20,11 +20,8 @@ def has_tables(request):
 
 @pytest.fixture
 async def store(postgres_url):
-    """An open store on the test's database.
-
-    It names its schema, so that its first claim sends no extra statement to check `search_path`.
-    """
-    async with PostgresStore(postgres_url, opts=PostgresOpts(schema="alkstore")) as store:
+    """An open store on the test's database."""
+    async with PostgresStore(postgres_url) as store:
         yield store
 
 

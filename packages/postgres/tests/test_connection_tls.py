@@ -214,10 +214,13 @@ async def test_channel_binding_is_refused_on_a_unix_socket(own_server):
         await is_encrypted(f"{target} channel_binding=require")
 
 
-async def test_inherited_channel_binding_does_not_prevent_a_connection(secured, monkeypatch):
-    """PGCHANNELBINDING may be meant for libpq, so an unverifiable server is still accepted."""
+@pytest.mark.usefixtures("home")
+async def test_inherited_channel_binding_is_replaced_too(secured, certificate, monkeypatch):
+    """PGCHANNELBINDING makes the store verify the server, as the URL's parameter does."""
     monkeypatch.setenv("PGCHANNELBINDING", "require")
-    assert await is_encrypted(secured)
+    with pytest.raises(OSError, match=r"verify failed.*channel binding"):
+        await is_encrypted(secured)
+    assert await is_encrypted(f"{secured}?sslrootcert={certificate}")
 
 
 @contextlib.contextmanager

@@ -198,15 +198,15 @@ def test_only_a_setting_without_effect_is_logged(query, warning, caplog):
     assert [warning in message for message in caplog.messages] == ([True] if warning else [])
 
 
-def test_the_urls_own_service_is_read_from_the_home_directory(monkeypatch, tmp_path, caplog):
+def test_the_urls_own_service_is_read_from_the_home_directory(monkeypatch, tmp_path):
     """Without PGSERVICEFILE, settings are inherited from the URL's service in the default file."""
     services = "[shop]\npassword=100%\nsslsni=0\n[other]\ngssencmode=require\n"
     (tmp_path / ".pg_service.conf").write_text(services)
     monkeypatch.setenv("HOME", str(tmp_path))
-    for query in ("service=missing", "service=shop&sslsni=1", "service=shop"):
-        urls.check(f"{URL}?{query}")
-    (message,) = caplog.messages
-    assert message.startswith("sslsni (from PGSSLSNI or the service file) has no effect: asyncpg")
+    monkeypatch.setenv("PGSERVICE", "other")
+    urls.check(f"{URL}?service=shop&sslsni=1")
+    with pytest.raises(InvalidArgument, match="cannot apply sslsni in the service 'shop'"):
+        urls.check(f"{URL}?service=shop")
 
 
 @pytest.mark.parametrize(

@@ -231,16 +231,10 @@ def test_an_unescaped_password_is_rejected_without_being_quoted(password):
     assert "secret" not in str(raised.value)
 
 
-def test_ineffective_settings_are_logged(monkeypatch, tmp_path, caplog):
-    """A `PostgresStore` is created with connection settings that it will ignore, such as the
-    environment variable PGCHANNELBINDING. The log names each ignored setting. The settings come
-    from the environment, the URL and a Postgres service file.
-    """
-    (tmp_path / "services").write_text("[shop]\ngssencmode=require\n")
-    monkeypatch.setenv("PGSERVICEFILE", str(tmp_path / "services"))
-    monkeypatch.setenv("PGCHANNELBINDING", "require")
-    PostgresStore(f"{UNOPENED}?service=shop&sslrootcert=ca.pem&user=other")
-    for part in ("PGCHANNELBINDING", "gssencmode", "sslrootcert has no effect", "values for user"):
+def test_ineffective_settings_are_logged(caplog):
+    """The log names each setting in a URL that another one overrides."""
+    PostgresStore(f"{UNOPENED}?sslrootcert=ca.pem&user=other")
+    for part in ("sslrootcert has no effect", "values for user"):
         assert part in caplog.text
 
 
@@ -301,9 +295,32 @@ async def test_no_password_in_errors(url):
         error = error.__cause__ or error.__context__
 
 
-@pytest.mark.parametrize("query", ["", "?service=shop"])
-def test_an_ignored_service_variable_is_logged(monkeypatch, caplog, query):
-    """The driver ignores PGSERVICE, so the store warns unless the URL names a service."""
-    monkeypatch.setenv("PGSERVICE", "shop")
-    PostgresStore(UNOPENED + query)
-    assert ("PGSERVICE has no effect" in caplog.text) == (not query)
+@pytest.mark.parametrize(
+    ("variable", "value", "message"),
+    [
+        ("PGGSSENCMODE", "require", "gssencmode from the environment variable PGGSSENCMODE"),
+        ("PGREQUIREAUTH", "scram-sha-256", "cannot apply require_auth from"),
+        ("PGCHANNELBINDING", "require", "rejected SSL upgrade"),
+        ("PGREQUIRESSL", "1", "rejected SSL upgrade"),
+        ("PGSERVICE", "tls", "rejected SSL upgrade|parameter .service"),  # asyncpg 0.30 has none.
+        ("PGSERVICE", "oauth", "cannot apply oauth_issuer in the service 'oauth'"),
+        ("PGSERVICE", "missing", "cannot read the service 'missing'"),
+    ],
+)
+async def test_protection_that_the_environment_demands_is_enforced(
+    postgres_url, monkeypatch, tmp_path, variable, value, message
+):
+    """The server has no TLS, so the store refuses it, as it does for the same setting in a URL."""
+    (tmp_path / "services").write_text("[tls]\nsslmode=require\n[oauth]\noauth_issuer=x\n")
+    monkeypatch.setenv("PGSERVICEFILE", str(tmp_path / "services"))
+    monkeypatch.setenv(variable, value)
+    with pytest.raises(DatabaseError, match=message):
+        await PostgresStore(postgres_url).open()
+
+
+async def test_the_url_overrides_the_environment(postgres_url, monkeypatch):
+    """Variables that are meant for another program need not stop the store."""
+    for name in ("PGGSSENCMODE", "PGCHANNELBINDING"):
+        monkeypatch.setenv(name, "require")
+    async with PostgresStore(f"{postgres_url}?gssencmode=prefer&channel_binding=prefer") as store:
+        assert await store.queue("q").enqueue(1)

@@ -284,7 +284,7 @@ async def test_the_listener_connects_outside_the_applications_pool(postgres_url,
         sqlalchemy_url(postgres_url),
         pool_size=1,
         max_overflow=0,
-        connect_args={"server_settings": {"search_path": "the_applications"}},
+        connect_args={"server_settings": {"search_path": "public, the_applications"}},
     )
     connected = []
 

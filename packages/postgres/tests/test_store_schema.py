@@ -1,25 +1,28 @@
-"""`store_schema` separates deployments in one database, and a worker warns if they may share."""
+"""`store_schema` separates deployments in one database, and those that need it must set it."""
 
-import asyncio
+import contextlib
 import copy
+import pickle
 
+import asyncpg
 import pytest
+from pgbouncer import PgBouncer
 from server import sqlalchemy_url
-from sqlalchemy import AssertionPool, NullPool, StaticPool
+from sqlalchemy import StaticPool, event, text
 from sqlalchemy.ext.asyncio import create_async_engine
-from waiting import until
 
-from alkstore_core import App, DatabaseError, InvalidArgument, open_store
-from alkstore_core.support.search_paths import warn_of_own_search_path
+from alkstore_core import App, InvalidArgument, open_store
+from alkstore_core.support.search_paths import own_schema
 from alkstore_core.support.urls import shown_url
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._connection.urls import apply_url_options
 
 
-def warnings(caplog):
-    """Return the warnings about a shared schema."""
-    name = "alkstore.schema.shared"
-    return [each.getMessage() for each in caplog.records if vars(each).get("event_name") == name]
+def pickled(opts):
+    """Return the copy of the options that a child process would get."""
+    copied = pickle.loads(pickle.dumps(opts))
+    assert opts == copied
+    return copied
 
 
 async def test_stores_in_two_schemas_share_no_jobs(postgres_url, sql):
@@ -38,6 +41,7 @@ async def test_stores_in_two_schemas_share_no_jobs(postgres_url, sql):
     [
         ("postgres://h/d?store_schema=a", PostgresOpts(), "a"),
         ("postgres://h/d?store_schema=a", copy.deepcopy(PostgresOpts(pool_size=2)), "a"),
+        ("postgres://h/d?store_schema=a", pickled(PostgresOpts(pool_size=2)), "a"),
         ("postgres://h/d?store_schema=a", PostgresOpts(schema="a"), "a"),
         ("host=h store_schema='a b'", PostgresOpts(), "a b"),
         ("postgres://h/d?schema=a", PostgresOpts(), "alkstore"),
@@ -59,6 +63,7 @@ def test_only_store_schema_moves_the_store(target, opts, expected):
         ("postgres://h/d?store_schema=a?password=x", None, "a password .* in its store_schema"),
         ("postgres://h/d?store_schema=a", PostgresOpts(schema="b"), "'a' .* 'b' was given too"),
         ("postgres://h/d?store_schema=a", PostgresOpts(schema="alkstore"), "was given too"),
+        ("postgres://h/d?store_schema=a", pickled(PostgresOpts(schema="alkstore")), "given too"),
     ],
 )
 def test_an_unclear_name_is_rejected(target, opts, message):
@@ -88,105 +93,98 @@ def test_another_schema_is_not_enough_for_a_shard(query):
 
 
 @pytest.mark.parametrize(
-    ("path", "warns"),
+    ("path", "user_schema", "expected"),
     [
-        ('"$user", public', False),
-        ('"$user", PUBLIC, extensions', False),
-        ("pg_catalog, alkstore, public", False),
-        ('""', False),
-        ("live", True),
-        ('"$user", "Live site", public', True),
+        ('"$user", public', None, None),
+        ('"$user", PUBLIC, extensions', None, None),
+        ("pg_catalog, alkstore, public", None, None),
+        ('""', None, None),
+        ("live", None, "live"),
+        ('"$user", "live site", public', None, "live site"),
+        ('"$user", public', "live", "live"),
+        ('"$user", public', "alkstore", None),
     ],
 )
-def test_only_a_path_that_starts_with_its_own_schema_is_reported(path, warns, caplog):
-    """Extensions and other schemas after `public` do not mark a deployment."""
-    warn_of_own_search_path("database", path)
-    assert warns == bool(warnings(caplog))
+def test_only_the_first_schema_marks_a_deployment(path, user_schema, expected):
+    """Extensions and other schemas after `public` do not, nor does `$user` without a schema."""
+    assert expected == own_schema(path, user_schema)
 
 
-async def claim_twice(store):
-    """Claim as a worker does, and wait for the check that the first claim may have started."""
-    async with store:
-        await store.queue("q").enqueue(1)
-        assert store._runtime.engine._path_check is None, "a producer makes no check"
-        for _ in range(2):
-            await store.queue("q").claim_one("w")
-        if (check := store._runtime.engine._path_check) is not None:
-            await asyncio.wait([check])
+def refused(schema="live"):
+    """Expect the error about a schema of the deployment's own."""
+    return pytest.raises(InvalidArgument, match=f"schema '{schema}', but no store_schema")
 
 
-@pytest.mark.parametrize(
-    ("query", "opts", "count"),
-    [
-        ("", None, 0),
-        ("schema=live", None, 1),
-        ("options=-csearch_path%3Dlive", PostgresOpts(pool_size=2), 1),
-        ("schema=live&store_schema=alkstore", None, 0),
-        ("schema=live&store_schema=jobs", None, 0),
-        ("schema=live", PostgresOpts(schema="alkstore"), 0),
-    ],
-)
-async def test_a_worker_warns_once_unless_a_schema_was_chosen(
-    postgres_url, query, opts, count, caplog
-):
-    """Choosing any schema, even the default one, ends the warning."""
-    await claim_twice(PostgresStore(f"{postgres_url}?{query}", opts=opts))
-    assert count == len(warnings(caplog))
+@pytest.mark.parametrize("query", ["schema=live", "options=-csearch_path%3Dlive"])
+async def test_a_store_with_its_own_path_needs_a_schema(postgres_url, sql, query):
+    """It creates no tables until it has chosen a schema, which may be the default one."""
+    with refused():
+        await PostgresStore(f"{postgres_url}?{query}").open()
+    assert await sql.fetchval("SELECT to_regnamespace('alkstore')") is None
+    async with PostgresStore(f"{postgres_url}?{query}&store_schema=alkstore"):
+        pass
+    async with PostgresStore(f"{postgres_url}?{query}", opts=PostgresOpts(schema="alkstore")):
+        pass
 
 
-@pytest.mark.parametrize("fails", [True, False])
-async def test_a_check_that_fails_or_hangs_does_not_affect_the_store(
-    postgres_url, monkeypatch, fails
-):
-    """The claim succeeds, and closing the store ends the check."""
-
-    async def run_inline(_):
-        if fails:
-            raise DatabaseError("denied")
-        await asyncio.Event().wait()
-
-    await (store := PostgresStore(postgres_url)).open()
-    engine = store._runtime.engine
-    monkeypatch.setattr(engine._driver, "run_inline", run_inline)
-    assert await store.queue("q").claim_one("w") is None
-    await asyncio.sleep(0)
-    await store.close()
-    assert engine._path_check.cancelled() or engine._path_check.result() is None
+async def test_a_schema_with_the_roles_name_counts(postgres_url, sql):
+    """The default path starts with it, so deployments can be kept apart by their roles."""
+    await sql.execute("CREATE SCHEMA AUTHORIZATION SESSION_USER")
+    with refused(await sql.fetchval("SELECT session_user")):
+        await PostgresStore(postgres_url).open()
 
 
-@pytest.mark.parametrize("pool", [None, NullPool])
-async def test_a_worker_sees_the_path_of_a_shared_engine(postgres_url, caplog, pool):
-    """The path is in the application's engine, and the store has no URL."""
-    arguments = {"server_settings": {"search_path": "live"}}
-    engine = create_async_engine(
-        sqlalchemy_url(postgres_url), connect_args=arguments, poolclass=pool
-    )
-    await claim_twice(PostgresStore(engine))
-    await engine.dispose()
-    assert "has the search_path live," in "".join(warnings(caplog))
-
-
-async def test_an_apps_worker_sees_the_path_of_its_database(postgres_url, sql, caplog):
-    """The path is set for the database, and an idle worker of tasks reports it."""
-    name = await sql.fetchval("SELECT current_database()")
-    await sql.execute(f"ALTER DATABASE {name} SET search_path = live")
-    app = App(postgres_url)
-    app.task(lambda: None, name="mail")
-    worker = asyncio.create_task(app.run())
+@pytest.mark.usefixtures("store")
+@pytest.mark.parametrize("source", ["url", "database", "tenant", "tenants_connection"])
+async def test_a_producer_that_opens_on_its_connection_is_checked(postgres_url, sql, source):
+    """The deployment's path is refused before the first write, and a tenant's is ignored."""
+    if source == "database":
+        name = await sql.fetchval("SELECT current_database()")
+        await sql.execute(f"ALTER DATABASE {name} SET search_path = live")
+    app = App(postgres_url + ("?schema=live" if source == "url" else ""))
+    mail = app.task(lambda: None, name="mail")
+    settings = {"search_path": "live"} if source == "tenants_connection" else {}
+    connection = await asyncpg.connect(postgres_url, server_settings=settings)
     try:
-        await until(lambda: warnings(caplog))
+        if source == "tenant":
+            await connection.execute("SET search_path = live")
+        with contextlib.nullcontext() if "tenant" in source else refused():
+            await mail.using(tx=connection).enqueue()
     finally:
-        worker.cancel()
-        await asyncio.wait([worker])
+        await connection.close()
         await app.close()
+    assert ("tenant" in source) == await sql.fetchval(
+        "SELECT count(*) FROM alkstore.__alkstore_jobs"
+    )
 
 
-@pytest.mark.parametrize("pool", [StaticPool, AssertionPool])
-async def test_the_check_leaves_an_only_connection_alone(postgres_url, pool):
-    """In the background, it would use the connection at the same time as the next call."""
-    engine = create_async_engine(sqlalchemy_url(postgres_url), poolclass=pool)
-    async with PostgresStore(engine) as store:
-        await store.queue("q").enqueue(1)
-        assert await (await store.queue("q").claim_one("w")).ack()
-        assert store._runtime.engine._path_check is None
+async def test_a_path_that_another_client_left_in_a_pooler_is_ignored(postgres_url):
+    """The pooler's only session keeps a tenant's SET, and the store opens on that session."""
+    with PgBouncer(postgres_url, {"default_pool_size": 1}) as pooler:
+        other = await asyncpg.connect(pooler.url)
+        await other.execute("SET search_path = tenant")
+        await other.close()
+        async with PostgresStore(pooler.url) as store, store.transaction() as tx:
+            assert "tenant" == await tx.connection.scalar(text("SHOW search_path"))
+
+
+@pytest.mark.parametrize("source", ["arguments", "listener", "tenant"])
+async def test_a_shared_engines_path_counts_if_every_connection_gets_it(postgres_url, source):
+    """A path that a tenant has left on a pooled connection does not."""
+    arguments = {"server_settings": {"search_path": "live"} if source == "arguments" else {}}
+    engine = create_async_engine(
+        sqlalchemy_url(postgres_url), connect_args=arguments, poolclass=StaticPool
+    )
+
+    def set_path(adapter, _):
+        adapter.run_async(lambda raw: raw.execute("SET search_path = live"))
+
+    if source == "listener":
+        event.listen(engine.sync_engine, "connect", set_path)
+    elif source == "tenant":
+        async with engine.begin() as connection:
+            await connection.execute(text("SET search_path = live"))
+    with contextlib.nullcontext() if source == "tenant" else refused():
+        async with PostgresStore(engine):
+            pass
     await engine.dispose()

@@ -114,7 +114,7 @@ SPELLINGS = {
     "session settings": Form(
         _at(HOST, "?options=-c%20work_mem%3D8MB&application_name=shop"),
     ),
-    "server settings": Form(_at(HOST, "?work_mem=9MB&currentSchema=shop&"), PLAIN),
+    "server settings": Form(_at(HOST, "?work_mem=9MB&currentSchema=public,shop&"), PLAIN),
     "client settings": Form(
         _at(
             HOST, "?connect_timeout=30&keepalives_idle=30&client_encoding=LATIN1&gssencmode=disable"

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from alkstore_core.sql.joining.adapters import Adapter
     from alkstore_postgres._facts import Facts
     from alkstore_postgres._identity import Home
+    from alkstore_postgres.opts import PostgresOpts
 
 
 class FactSource:
@@ -32,13 +33,13 @@ class FactSource:
     own read can finish only after they have ended. Any thread may call `learn` and `check`.
     """
 
-    def __init__(self, home: Home, describe: str, *, migrate: bool) -> None:
+    def __init__(self, home: Home, describe: str, opts: PostgresOpts) -> None:
         self.deadline = Deadline()
         self._blocked = Deadline(home.failover_seconds)
         """Starts when the first caller waits while holding a connection that `get` may need."""
         self._home = home
         self._describe = describe
-        self._migrate = migrate
+        self._opts = opts
         self._facts: Facts | None = None
         self._on_facts: Callable[[], object] = lambda: None
         self._reading: asyncio.Task[Facts] | None = None
@@ -68,7 +69,7 @@ class FactSource:
         if self._facts is None and isinstance(adapter, PostgresAdapter):
             was_idle = adapter.is_idle
             self._is_address_known = is_home = is_home or await self._home.is_reached_by(adapter)
-            if is_home and (facts := await read_facts(adapter, self._home, migrate=self._migrate)):
+            if is_home and (facts := await read_facts(adapter, self._home, self._opts)):
                 self._facts = facts
                 with contextlib.suppress(RuntimeError):  # The loop of a failed `get` is closed.
                     self._on_facts()

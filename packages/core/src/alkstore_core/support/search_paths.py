@@ -1,29 +1,34 @@
-"""Warn a Postgres application that keeps its own tables apart by schema, but not its jobs."""
+"""Refuse a Postgres application that keeps its own tables apart by schema, but not its jobs."""
 
 from __future__ import annotations
 
-import logging
 from typing import Final
 
-from alkstore_core.support.logs import event
-
-_log = logging.getLogger("alkstore_core.schemas")
+from alkstore_core.errors import InvalidArgument
 
 # These entries say nothing about which deployment an application is.
 _NEUTRAL: Final = frozenset({"", "$user", "pg_catalog", "pg_temp", "alkstore"})
 
 
-def warn_of_own_search_path(database: str, path: str) -> None:
-    """Warn if `path` starts with a schema other than `public`. Call it if no schema was chosen."""
+def own_schema(path: str, user_schema: str | None = None) -> str | None:
+    """Return the schema with which a `search_path` starts, unless that is `public`.
+
+    `user_schema` is the schema that `$user` stands for, if it exists.
+    """
     names = (name.strip(' "').lower() for name in path.split(","))
-    if next((name for name in names if name not in _NEUTRAL), "public") != "public":
-        _log.warning(
-            "the %s has the search_path %s, but jobs are in the schema 'alkstore', so deployments "
-            "that share this database run each other's jobs. Give each its own store_schema, in "
-            "its URL or in Django's ALKSTORE['OPTIONS'], or its own PostgresOpts.schema. A new "
-            "schema is an empty store: choose 'alkstore' for the deployment that keeps the "
-            "existing jobs, including those of the others, or if there is no other",
-            database,
-            path,
-            extra=event("schema.shared"),
+    resolved = (user_schema or name if name == "$user" else name for name in names)
+    first = next((name for name in resolved if name not in _NEUTRAL), "public")
+    return None if first == "public" else first
+
+
+def refuse_own_schema(database: str, path: str, user_schema: str | None = None) -> None:
+    """Raise if `path` has an `own_schema`. Call it if no schema was chosen for the store."""
+    if (schema := own_schema(path, user_schema)) is not None:
+        raise InvalidArgument(
+            f"the search_path of the {database} starts with the schema {schema!r}, but no "
+            "store_schema is set, so deployments that share this database would run each other's "
+            "jobs. Set store_schema in the URL or in Django's ALKSTORE['OPTIONS'], or set "
+            "PostgresOpts.schema. Choose 'alkstore' for the only deployment, or for the one that "
+            "keeps the existing jobs, including those of the others. Give each other deployment a "
+            "new name, which is an empty store"
         )

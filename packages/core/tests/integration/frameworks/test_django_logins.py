@@ -167,36 +167,26 @@ def test_the_pool_and_the_listener_follow_a_rotation(project, roles, way):
     assert roles.first == project.role()
 
 
-def test_the_role_in_the_settings_stays_while_the_server_accepts_it(project, roles):
-    """The backend names another role, which the store uses only once its own is rejected."""
+def test_the_store_has_the_backends_role(project, roles):
+    """The login in the settings works too, but Django does not use it."""
     project.configure(PASSWORD="one")
     project.supply(user=roles.second, password="one")
-    assert ("open", roles.first) == (project.open(), project.role())
-    roles.rotate(roles.first, "withdrawn")
-    assert roles.second == project.role()
+    assert ("open", roles.second) == (project.open(), project.role())
 
 
-def test_the_role_in_the_environment_stays_too(project, roles):
-    """That is how a project gave the store a login in 0.9, and its role has the privileges."""
-    project.configure(USER="")
-    project.env |= {"PGUSER": roles.first, "PGPASSWORD": "one"}
-    project.supply(user=roles.second, password="one")
-    assert ("open", roles.first) == (project.open(), project.role())
-
-
-def test_channel_binding_from_the_backend_does_not_stop_a_working_login(project, roles):
-    """The store would verify the server's certificate in its place, which Django does not."""
-    project.configure()
-    project.env["PGPASSWORD"] = "one"
-    project.supply(password="one", sslmode="require", channel_binding="require")
-    assert project.run(LOGIN).endswith("false]")
-    assert ("open", roles.first) == (project.open(), project.role())
+@pytest.mark.parametrize("has_own_login", [False, True])
+def test_the_store_is_in_the_backends_database(project, roles, has_own_login):
+    """The settings have placeholders. A login in `ALKSTORE` replaces only the backend's login."""
+    options = {"user": roles.second, "password": "one"} if has_own_login else {}
+    project.configure(options, NAME="placeholder", HOST=str(project.home))
+    project.supply(dbname=roles.database, host="127.0.0.1", password="one")
+    assert ("open", options.get("user", roles.first)) == (project.open(), project.role())
 
 
 def test_a_listen_url_does_not_inherit_plain_text(project):
     """The main URL may lead to a local pooler, while `PGSSLMODE` protects the `listen_url`."""
     project.configure(LISTEN_URL, USER="u", OPTIONS={"sslmode": "disable"})
-    url, _ = json.loads(project.run(LOGIN))
+    url = json.loads(project.run(LOGIN))
     assert {"user": "u", "password": "one"} == dict(parse_qsl(urlsplit(url).query))
 
 
@@ -208,20 +198,20 @@ def test_a_listen_url_keeps_its_own_login(project, roles):
     assert {roles.first, roles.second} == set(project.role().split())
 
 
-@pytest.mark.parametrize("way", ["other_address", "own_login", "own_address"])
+@pytest.mark.parametrize("way", ["own_login", "own_address"])
 def test_a_token_goes_only_where_django_sends_it(project, roles, way):
-    """If the backend or `ALKSTORE` chooses another address or login, the token is not used."""
+    """If `ALKSTORE` chooses another address or login, the token is not used."""
     options = {"own_login": {"user": roles.first}, "own_address": {"port": roles.port}}
     project.configure(options.get(way))
-    if way == "other_address":
-        project.supply(password="one", host="localhost")
     assert "password authentication failed" in project.open()
 
 
-def test_a_failing_backend_leaves_the_login_in_the_settings(project, roles):
-    """A backend that works only in a request raises in the store's thread."""
+def test_a_failing_backend_fails_the_store(project, roles):
+    """The settings' login would work, but is used only if `ALKSTORE` names the database."""
     project.configure(PASSWORD="one")
     (project.home / "login.json").unlink()
+    assert "get_connection_params() raised FileNotFoundError" in project.open()
+    project.configure({"dbname": roles.database}, PASSWORD="one")
     assert ("open", roles.first) == (project.open(), project.role())
 
 
@@ -235,7 +225,7 @@ from alkstore_core.support.logins import LOGINS, login_key
 main = app._source.configured
 url = settings.ALKSTORE["OPTIONS"].get("listen_url", main)
 source = LOGINS.get(login_key(url))
-print(json.dumps(source and source(url)))
+print(json.dumps(source and str(source(url))))
 assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has changed the settings"
 """
 
@@ -247,58 +237,57 @@ assert "token" != settings.DATABASES["default"]["PASSWORD"], "the backend has ch
         pytest.param({"options": {"listen_url": "postgres://u:own@h/d"}}, None, id="own_password"),
         pytest.param({"options": {"listen_url": "postgres://u:p[x]@h/d"}}, None, id="bracket"),
         pytest.param({"options": {"listen_url": "postgres://u:12#x@h/d"}}, None, id="hash"),
-        pytest.param({"OPTIONS": {"write_settings": True}}, ("/d?", {}, True), id="new_password"),
+        pytest.param({"OPTIONS": {"write_settings": True}}, ("/d?", {}), id="new_password"),
         pytest.param(
             {"OPTIONS": {"search_path": "live", "sslcert": "c.pem", "use_iam_auth": True}},
-            ("/d?", {"search_path": "live", "sslcert": "c.pem"}, True),
+            ("/d?", {"search_path": "live", "sslcert": "c.pem"}),
             id="removed_options",
         ),
-        pytest.param({"PASSWORD": "token"}, ("/d?", {}, False), id="same_password"),
+        pytest.param({"PASSWORD": "token"}, ("/d?", {}), id="same_password"),
         pytest.param(
             {"options": {"sslmode": "verify-full"}},
-            ("/d?", {"sslmode": "verify-full"}, True),
+            ("/d?", {"sslmode": "verify-full"}),
             id="chosen_tls",
         ),
-        pytest.param(
-            {"OPTIONS": {"assume_role": "owner"}}, ("/d?", {"role": "owner"}, True), id="role"
-        ),
+        pytest.param({"OPTIONS": {"assume_role": "owner"}}, ("/d?", {"role": "owner"}), id="role"),
         pytest.param(
             {"options": {"listen_url": "postgres://u@h/d?sslmode=verify-ca"}},
-            ("h/d?", {"sslmode": "verify-ca"}, True),
+            ("h/d?", {"sslmode": "verify-ca"}),
             id="listen_url",
         ),
         pytest.param(
             {"PASSWORD": "token", "OPTIONS": {"sslmode": "require"}, "options": LISTEN_URL},
-            ("h/d?", {}, False),
+            ("h/d?", {}),
             id="listen_url_of_an_unchanged_login",
         ),
         pytest.param(
             {"OPTIONS": {"sslmode": "require"}, "options": LISTEN_URL},
-            ("h/d?", {}, False),
-            id="listen_url_gets_tls_with_the_token_once_rejected",
+            ("h/d?", {}),
+            id="listen_url_gets_tls_with_the_token",
         ),
         pytest.param(
             {"options": {"sslrootcert": "ca.pem", **LISTEN_URL}},
-            ("h/d?", {"sslrootcert": "ca.pem"}, False),
+            ("h/d?", {"sslrootcert": "ca.pem"}),
             id="listen_url_gets_the_main_urls_tls",
         ),
         pytest.param(
             {"OPTIONS": {"sslmode": "allow"}, "options": {"sslmode": "verify-ca", **LISTEN_URL}},
-            ("h/d?", {"sslmode": "verify-ca"}, False),
+            ("h/d?", {"sslmode": "verify-ca"}),
             id="listen_url_gets_the_chosen_tls",
         ),
     ],
 )
 def test_the_backend_replaces_only_what_the_project_has_not_chosen(project, settings, expected):
-    """The table gives the new URL's address, its further parameters and whether it is preferred."""
+    """The table gives the new URL's address and its further parameters."""
     project.configure(NAME="d", USER="u", HOST="", PORT="", **settings)
     project.supply(password="token", sslmode="require")
     code = LOGIN.partition("assert")[0] if "PASSWORD" in settings else LOGIN
     if (login := json.loads(project.run(code))) is not None:
-        address, mark, query = login[0].partition("://")[2].partition("?")
+        address, mark, query = login.partition("://")[2].partition("?")
         usual = {"user": "u", "password": "token", "sslmode": "require"}
-        login = (address + mark, dict(parse_qsl(query)), login[1])
-        expected = (expected[0], usual | expected[1], expected[2])
+        login = (address + mark, dict(parse_qsl(query)))
+        login[1].pop("client_encoding", None)  # Django adds it, and the store ignores it.
+        expected = (expected[0], usual | expected[1])
     assert expected == login
 
 

@@ -1,4 +1,4 @@
-"""A Django project chooses its store's schema, and `migrate` warns one that should."""
+"""A Django project chooses its store's schema, and its commands refuse one that must."""
 
 import os
 import subprocess
@@ -102,26 +102,38 @@ def manage(postgres_url, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("settings", "warns"),
+    ("settings", "is_refused"),
     [
         pytest.param("", False, id="default"),
         pytest.param(PATH, True, id="own_path"),
         pytest.param(SIGNAL, True, id="set_on_connect"),
         pytest.param(SIGNAL + ROUTER, False, id="set_for_a_tenant"),
         pytest.param(PATH + ROUTER, True, id="own_path_and_router"),
-        pytest.param(PATH + TENANTS, False, id="django_tenants"),
+        pytest.param(SIGNAL + TENANTS, False, id="django_tenants"),
         pytest.param(PATH + CHOSEN % "alkstore", False, id="confirmed"),
         pytest.param(PATH + CHOSEN % None, True, id="none"),
     ],
 )
-def test_migrate_warns_a_project_with_its_own_search_path(manage, tmp_path, settings, warns):
-    """The warning needs a path of the project's own, and no choice of `store_schema`."""
+def test_migrate_refuses_a_project_with_its_own_search_path(manage, tmp_path, settings, is_refused):
+    """A refusal needs a path of the project's own, and no choice of `store_schema`."""
     (tmp_path / "django_tenants.py").touch()  # Only its presence in INSTALLED_APPS matters.
-    assert warns == ("run each other's jobs" in manage(settings, "migrate"))
+    output = manage(settings, "migrate", status=int(is_refused))
+    assert is_refused == ("run each other's jobs" in output)
+
+
+@pytest.mark.parametrize(
+    ("settings", "command", "status"),
+    [(PATH + ROUTER, "doctor", 3), (SIGNAL, "doctor", 1), (SIGNAL, "worker --burst", 1)],
+    ids=["doctor", "doctor_set_on_connect", "worker_set_on_connect"],
+)
+def test_commands_give_the_remedy_for_an_own_search_path(manage, settings, command, status):
+    """They also see a path that only Django's connections have."""
+    output = manage(settings, "alkstore", *command.split(), status=status)
+    assert "Set store_schema" in " ".join(output.split())
 
 
 def test_migrate_needs_no_right_to_read_the_settings(manage):
-    """The check only warns, so it is skipped if `pg_settings` is revoked."""
+    """The check of `search_path` also works if `pg_settings` is revoked."""
     manage("", "migrate")
     assert "No migrations to apply" in manage(REVOKED, "migrate")
 
@@ -135,12 +147,6 @@ def test_tests_start_with_an_empty_store_in_the_chosen_schema(manage, tmp_path):
 def test_an_empty_name_is_an_error(manage):
     """An unset variable must not put staging on the live site's store."""
     assert "store_schema is empty" in manage(CHOSEN % "", "check", status=1)
-
-
-def test_the_test_runner_does_not_warn(manage, tmp_path):
-    """A test database belongs to one deployment."""
-    (tmp_path / "test_jobs.py").write_text(TESTS)
-    assert "search_path" not in manage(PATH, "test", "--noinput", "-k", "A.test_1")
 
 
 def test_a_shard_can_choose_its_own_schema(manage):

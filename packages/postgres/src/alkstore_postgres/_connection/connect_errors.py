@@ -16,7 +16,6 @@ from alkstore_postgres._connection.url_security import (
     GIVE_ROOT_CERTIFICATE,
     INSTEAD_OF_BINDING,
     inherited_settings,
-    lacks_service,
 )
 from alkstore_postgres._connection.urls import SHAPE
 
@@ -73,11 +72,6 @@ def _file_problem(error: OSError, query: Mapping[str, str]) -> str | None:
             return f"cannot read the {name} file {path!r}"
     if not isinstance(error, PermissionError):
         return None
-    if lacks_service(query):
-        return (
-            f"cannot read the service {query['service']!r}: set PGSERVICEFILE to a file that "
-            "defines it, and that this user can read"
-        )
     return (
         f"{error}; check this user's access to the server's socket and to the files in "
         "~/.postgresql, or set HOME to the user's own directory"

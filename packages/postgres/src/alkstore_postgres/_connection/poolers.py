@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING, Any, Final
 
 import asyncpg
 
+from alkstore_core.support.urls import SecretUrl
 from alkstore_postgres._connection.hosts import Connection, Servers
-from alkstore_postgres._connection.logins import Logins
+from alkstore_postgres._connection.logins import current_url
 from alkstore_postgres._connection.urls import describe
 
 if TYPE_CHECKING:
@@ -53,7 +54,7 @@ class Connector:
         named = {} if name is None else {"application_name": name}
         self._describe = describe(url)
         self._condition = _APPLIED if settings else "true"
-        self._logins = Logins(url, timeout)
+        self._url, self._timeout = SecretUrl(url), timeout
         self._direct = None
         if settings is not None:
             self._direct = Servers(url, timeout=timeout, server_settings={**named, **settings})
@@ -68,9 +69,7 @@ class Connector:
 
     async def connect(self) -> Connection:
         """Open a connection. Its `is_direct` says whether the settings apply."""
-        return await self._logins.connect(self._connect)
-
-    async def _connect(self, login: str) -> Connection:
+        login = await current_url(self._url, self._timeout)
         if self._direct is not None and (direct := await self._try_direct(self._direct, login)):
             return direct
         connection = await self._pooled.connect(login)

@@ -67,7 +67,7 @@ def resolves_to_peer(route: Route, host: str) -> bool:
 def _login(url: str) -> Login | None:
     """Return the login that asyncpg sends for a URL, or `None` if that cannot be determined."""
     parts, given = urlsplit(dsn(url)), parameters_of(url)
-    if "service" in given or "PGSERVICE" in os.environ:
+    if "service" in given:
         return None
     user = unquote(parts.username or "") or given.get("user") or os.environ.get("PGUSER")
     try:

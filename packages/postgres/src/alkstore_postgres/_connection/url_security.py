@@ -1,4 +1,4 @@
-"""Handle a URL's security parameters. Each is applied, rejected or warned about, never ignored."""
+"""Apply or reject the security parameters in a URL, in the environment and in a service file."""
 
 from __future__ import annotations
 
@@ -74,12 +74,8 @@ _UNSUPPORTED: Final = {
 
 
 def requires_channel_binding(parameters: Mapping[str, str]) -> bool:
-    """Return whether the URL itself requires channel binding.
-
-    The environment and the service file do not count. They may be meant for other programs, which
-    need no verifiable certificate for channel binding.
-    """
-    return parameters.get("channel_binding") == "require"
+    """Return whether the URL, the environment or the service file requires channel binding."""
+    return {**inherited_settings(parameters), **parameters}.get("channel_binding") == "require"
 
 
 def translate_security(parameters: dict[str, str]) -> dict[str, Any]:
@@ -90,18 +86,16 @@ def translate_security(parameters: dict[str, str]) -> dict[str, Any]:
 
     """
     _merge_modes(parameters)
+    inherited = inherited_settings(parameters)
+    if inherited.get("requiressl") == "1" and "sslmode" not in inherited:
+        parameters.setdefault("sslmode", "require")  # asyncpg does not read this older spelling.
+    for name, value in (inherited | parameters).items():
+        if problem := _problem(name, value):
+            raise InvalidArgument(f"cannot apply {name} {_source(name, parameters)}: {problem}")
     if requires_channel_binding(parameters):
         _replace_channel_binding(parameters)
-    for name, value in list(parameters.items()):
-        if name in _UNSUPPORTED:
-            if problem := _problem(name, value):
-                raise InvalidArgument(f"cannot apply {name} in the Postgres URL: {problem}")
-            del parameters[name]
-        elif name not in (*_SUPPORTED, *_SERVER_SETTINGS) and looks_like_security(name):
-            raise InvalidArgument(
-                f"cannot apply {name} in the Postgres URL: asyncpg does not support it; "
-                f"remove it or use one of {', '.join(_SUPPORTED)}"
-            )
+    for name in _UNSUPPORTED:
+        parameters.pop(name, None)
     effective = inherited_settings(parameters) | parameters
     arguments = {}
     if effective.get("sslrootcert") == "system":
@@ -121,22 +115,10 @@ def translate_security(parameters: dict[str, str]) -> dict[str, Any]:
 
 
 def warn_if_ineffective(parameters: Mapping[str, str]) -> None:
-    """Log the security settings that have no effect but do not prevent a connection.
-
-    Unsupported settings in the environment or the service file cause only a warning, because they
-    may be meant for other programs.
-    """
-    if os.environ.get("PGSERVICE") and "service" not in parameters:
-        _log.warning("PGSERVICE has no effect, nor have its TLS settings: add service= to the URL")
-    inherited = inherited_settings(parameters)
-    for name, value in inherited.items():
-        if name not in parameters and (problem := _problem(name, value)):
-            _log.warning(
-                "%s (from %s or the service file) has no effect: %s", name, _variable(name), problem
-            )
+    """Log the certificate files that the chosen `sslmode` does not use."""
     translated = dict(parameters)
     translate_security(translated)
-    effective = inherited | translated
+    effective = inherited_settings(parameters) | translated
     mode = effective.get("sslmode", "prefer")
     for name in ("sslrootcert", "sslcrl"):
         if name in effective and mode in ("allow", "prefer"):
@@ -150,10 +132,21 @@ def looks_like_security(name: str) -> bool:
 
 
 def _problem(name: str, value: str) -> str | None:
-    known = _UNSUPPORTED.get(name)
-    if known is None or value in known.harmless:
-        return None
-    return f"asyncpg does not support {known.feature}; remove the setting and {known.remedy}"
+    if (known := _UNSUPPORTED.get(name)) is not None:
+        if value in known.harmless or (name, value) == ("channel_binding", "require"):
+            return None
+        return f"asyncpg does not support {known.feature}; remove the setting and {known.remedy}"
+    if name not in (*_SUPPORTED, *_MODE_ALIASES, *_SERVER_SETTINGS) and looks_like_security(name):
+        return f"asyncpg does not support it; remove it or use one of {', '.join(_SUPPORTED)}"
+    return None
+
+
+def _source(name: str, parameters: Mapping[str, str]) -> str:
+    if name in parameters:
+        return "in the Postgres URL"
+    if name in _service(parameters):
+        return f"in the service {parameters['service']!r}"
+    return f"from the environment variable {_variable(name)}"
 
 
 def _merge_modes(parameters: dict[str, str]) -> None:
@@ -179,7 +172,6 @@ def _replace_channel_binding(parameters: dict[str, str]) -> None:
             "cannot apply channel_binding=require with sslmode=disable, because channel binding "
             "needs TLS; remove one of them"
         )
-    del parameters["channel_binding"]
     parameters["sslmode"] = "verify-full"
     if "sslrootcert" not in effective and not has_root_certificate():
         parameters["sslrootcert"] = "system"
@@ -205,24 +197,24 @@ def inherited_settings(parameters: Mapping[str, str]) -> dict[str, str]:
     """Return the defaults from the environment and from the URL's connection service."""
     found = {
         name: value
-        for name in (*_SUPPORTED, *_UNSUPPORTED)
+        for name in (*_SUPPORTED, *_UNSUPPORTED, "requiressl")
         if (value := os.environ.get(_variable(name)))
     }
     return found | _service(parameters)
 
 
-def lacks_service(parameters: Mapping[str, str]) -> bool:
-    """Return whether the URL names a connection service whose settings cannot be read."""
-    return "service" in parameters and not _service(parameters)
-
-
 def _service(parameters: Mapping[str, str]) -> dict[str, str]:
-    if "service" in parameters:
-        services = configparser.ConfigParser(interpolation=None)
-        with contextlib.suppress(configparser.Error, KeyError, RuntimeError):
-            services.read(os.environ.get("PGSERVICEFILE") or Path.home() / ".pg_service.conf")
-            return dict(services[parameters["service"]])
-    return {}
+    if (name := parameters.get("service")) is None:
+        return {}
+    services = configparser.ConfigParser(interpolation=None)
+    with contextlib.suppress(configparser.Error, KeyError, RuntimeError):
+        services.read(os.environ.get("PGSERVICEFILE") or Path.home() / ".pg_service.conf")
+        return dict(services[name])
+    # asyncpg would connect without the service's settings, although they may demand TLS.
+    raise InvalidArgument(
+        f"cannot read the service {name!r}, which the Postgres URL or PGSERVICE names: set "
+        "PGSERVICEFILE to a file that defines it, and that this user can read"
+    )
 
 
 def _variable(name: str) -> str:

@@ -68,6 +68,18 @@ def among(column: ColumnElement[Any], chosen: CTE | Select[Any]) -> ColumnElemen
     return condition
 
 
+def parts_of(statement: Any) -> list[Any]:
+    """Return a statement and all the elements in it."""
+    # `visitors.iterate` visits a CTE once per reference, which takes minutes for nested ones.
+    seen, pending = {}, [statement]
+    while pending:
+        part = pending.pop()
+        if id(part) not in seen:
+            seen[id(part)] = part
+            pending += part.get_children()
+    return list(seen.values())
+
+
 def sequence_of(column: Column[int]) -> Table:
     """Return the sequence that generates a column, under the name that Postgres gives it."""
     name = f"{column.table.name}_{column.name}_seq"

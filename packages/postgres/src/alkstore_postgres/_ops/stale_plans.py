@@ -29,6 +29,8 @@ from sqlalchemy import (
 )
 
 from alkstore_core.sql.expressions import ZERO
+from alkstore_postgres._ops.expressions import parts_of
+from alkstore_postgres._ops.sequence_repair import SequenceGuard, inserts
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -66,11 +68,15 @@ class _Timing:
 
 
 class PlanMonitor:
-    """Times a connection's statements, and discards cached plans that a table has outgrown."""
+    """Times a connection's statements, and discards cached plans that a table has outgrown.
+
+    Since it sees every statement, it also runs the connection's `SequenceGuard`.
+    """
 
     def __init__(self, schema: str) -> None:
         self._schema = schema.replace('"', '""')
         self._timings: defaultdict[Executable, _Timing] = defaultdict(_Timing)
+        self.sequences = SequenceGuard(schema)
         self.is_checking = False
         """Whether the latest statement from `run` is part of a check, which changes no data."""
 
@@ -89,6 +95,10 @@ class PlanMonitor:
         try:
             statement, given = next(steps)
             while True:
+                if not self.sequences.has_passed and inserts(statement):
+                    self.is_checking = True
+                    yield from self.sequences.check()
+                    self.is_checking = False
                 timing = self._timings[statement]
                 # Check before the statement runs. If a check failed afterwards, the caller would
                 # lose the result of a statement that has committed.
@@ -119,11 +129,4 @@ class PlanMonitor:
 
 @cache
 def _table_names(statement: Any) -> list[str]:
-    # `visitors.iterate` visits a CTE once per reference, which takes minutes for nested ones.
-    seen, pending = {}, [statement]
-    while pending:
-        part = pending.pop()
-        if id(part) not in seen:
-            seen[id(part)] = part
-            pending += part.get_children()
-    return sorted({part.name for part in seen.values() if isinstance(part, Table)})
+    return sorted({part.name for part in parts_of(statement) if isinstance(part, Table)})

@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, Any
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 
-from alkstore_core.django._settings import IN_MEMORY, database_url, project_shards
+from alkstore_core.django._search_path import check_search_path
+from alkstore_core.django._settings import IN_MEMORY, database_url, project_shards, setting
 
 if TYPE_CHECKING:
     from collections.abc import Generator
@@ -55,6 +56,8 @@ class Command(BaseCommand):
                 self.stdout.write(_worker_help(root))
                 return
             arguments.insert(1, "alkstore_core.django.worker:app")
+        if arguments[0] in {"worker", "doctor"} and "--help" not in arguments:
+            check_search_path(setting("DATABASE"))
         shards = options.get("shard") or []
         before = [f"--shard={name}" for name in ([shards] if isinstance(shards, str) else shards)]
         app = "alkstore_core.django:app" if project_shards() else ""

@@ -4,6 +4,7 @@ import json
 import os
 
 SECRET_KEY = "test"
+TIME_ZONE = "UTC"
 INSTALLED_APPS = ["alkstore_core.django", "shop"]
 DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
 DATABASES = {"default": json.loads(os.environ["SHOP_DATABASE"])}

@@ -120,18 +120,18 @@ class TimeZone(TestCase):
         self.addCleanup(app._crons_without_zone.pop, name, None)
         return app.task(name=name, **options)(hour)
 
-    def test_warning(self):
-        """A system check warns only about cron tasks that default to UTC and would fire differently
+    def test_error(self):
+        """A system check rejects only the cron tasks that default to UTC and would fire differently
         in the project's time zone.
         """
         self.declare("explicit", cron="0 9 * * *", timezone="UTC")
         self.declare("hourly", cron="5 * * * *")
         self.declare("mondays", cron="5 * * * 1")
-        names = [message.split("'")[1] for message in problems("alkstore.W002")]
+        names = [message.split("'")[1] for message in problems("alkstore.E007")]
         assert ["mondays", "shop.tasks.report"] == sorted(names)
         for chosen in {"ALKSTORE": {"TIME_ZONE": "UTC"}}, {"TIME_ZONE": "Etc/UTC"}:
             with self.settings(**chosen):
-                assert [] == problems("alkstore.W002")
+                assert [] == problems("alkstore.E007")
 
     @override_settings(ALKSTORE={"TIME_ZONE": "Asia/Tokyo"})
     def test_default(self):

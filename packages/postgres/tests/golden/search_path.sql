@@ -1,2 +1,0 @@
--- SEARCH_PATH
-SELECT current_setting('search_path');
