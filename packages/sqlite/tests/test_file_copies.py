@@ -70,6 +70,18 @@ async def test_another_process_leaves_the_log_until_the_last_store_closes(path):
 
 
 @on_linux
+def test_another_process_does_not_rebuild_a_shared_index_that_is_in_use(path):
+    """SQLite truncates `-shm` if it can lock byte 128, which would crash the store's process."""
+    code = "import fcntl, sys; fcntl.lockf(open(sys.argv[1], 'r+b'), 6, 1, 128)"  # 6: EX | NB
+    with SyncStore(SqliteStore(path)):
+        copy_files(path)
+        command = [sys.executable, "-S", "-c", code, f"{path}-shm"]
+        assert (
+            b"BlockingIOError" in subprocess.run(command, capture_output=True, check=False).stderr
+        )
+
+
+@on_linux
 async def test_a_closing_store_restores_the_applications_locks(path):
     """A connection that stays open is still marked as in use, and can delete the log itself."""
     with contextlib.closing(sqlite3.connect(path)) as own:
@@ -157,10 +169,10 @@ def test_a_forked_child_neither_keeps_nor_clears_its_parents_locks(path):
         assert os.read(has_closed, 1)
         writer.close()  # Like a killed process, this does not unlock the log explicitly.
         assert not is_log_locked(path)
-        copy_files(path)
-        assert visit(path)
     finally:
         for descriptor in (tell_end, may_end, has_closed):
             os.close(descriptor)
         os.waitpid(child, 0)
-        reader.close()
+    with contextlib.closing(reader):
+        copy_files(path)
+        assert visit(path)

@@ -7,6 +7,7 @@ import pytest
 from dict_engine import until
 
 from alkstore_core import DatabaseError, LeadershipLost
+from alkstore_core._runtime.lock_keeper import LockKeeper
 
 OUTAGE = [DatabaseError("connection lost")]
 
@@ -112,6 +113,17 @@ async def test_a_release_inside_the_block_is_no_loss(store, clock):
         assert await lock.release()
         await clock.advance(60)
         await asyncio.sleep(0)
+
+
+async def test_a_renewal_is_not_deferred_once_the_lease_may_have_ended(engine, store, clock):
+    """After a stall, such a promise would hide that another owner has the lock."""
+    engine.defer_renewal = lambda *_: True
+    keeper = LockKeeper(store._runtime, ("l", "a", 1), 30)
+    keeper.note_renewal(clock.now(), 30)
+    await clock.advance(29)
+    assert keeper.defer(engine)
+    await clock.advance(30)
+    assert not keeper.defer(engine)
 
 
 def test_a_synchronous_block_raises_at_its_end(engine, blocking):

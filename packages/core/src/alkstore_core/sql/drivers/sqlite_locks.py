@@ -106,7 +106,8 @@ class LockingConnection(sqlite3.Connection):
         `map` makes all three calls from C, so that no signal handler runs while the lock is held.
         """
         lock = self._lock()
-        steps = (lock.acquire, partial(super().execute, sql, parameters), lock.release)
+        write = partial(super().execute, sql, parameters)
+        steps: list[Callable[[], Any]] = [lock.acquire, write, lock.release]
         try:
             results: list[Any] = list(map(operator.call, steps))
         except BlockingIOError:
