@@ -6,7 +6,9 @@ import os
 import threading
 
 import django
+import pytest
 import settings as page
+from asgiref.sync import async_to_sync
 from django.conf import settings
 from django.core.management import call_command
 from django.db import connection
@@ -39,6 +41,7 @@ from customers.tasks import report_for_all_tenants
 from django_tenants.utils import schema_context, tenant_context
 from shop.models import Note
 
+from alkstore_core import DatabaseError, InvalidArgument
 from alkstore_core.django import app
 from alkstore_core.sync import SyncFleet
 from shop import tasks, views
@@ -83,6 +86,34 @@ def enqueue_as(name):
     connection.set_schema_to_public()
 
 
+def check_shared_keys():
+    """Use one key as two tenants, each of which is set in two ways."""
+    task = tasks.plain.using(delay="1d")
+    for keyed in task.using(unique_key=7), task.using(idempotency_key=7):
+        with tenant_context(Customer.objects.get(schema_name="acme")):
+            first = keyed.enqueue_sync("later")
+        for enqueue in keyed.enqueue_sync, async_to_sync(keyed.enqueue):
+            with schema_context("acme"):
+                assert first == enqueue("later")
+            with schema_context("globex"), pytest.raises(InvalidArgument, match="tenant"):
+                enqueue("later")
+
+
+def check_forgotten_await():
+    """Call the async form in a synchronous view's transaction."""
+
+    @atomic
+    def view():
+        Note.objects.create(text="has no job")
+        tasks.plain.enqueue("lost")
+
+    with schema_context("acme"), pytest.raises(DatabaseError, match="never awaited"):
+        view()
+    with atomic(), contextlib.suppress(KeyError), atomic():  # The outer block may still commit.
+        tasks.plain.enqueue("rolled back")
+        raise KeyError
+
+
 def run_worker():
     """Run jobs until none is ready."""
     call_command("alkstore", "worker", "--burst", "--schedules", "--log-level=error")
@@ -96,6 +127,8 @@ def main():
     for name in TENANTS:
         enqueue_as(name)
     assert not fleet.paused()  # Creating a tenant runs `migrate`, which must not close the store.
+    check_shared_keys()
+    check_forgotten_await()
     report_for_all_tenants()
     tasks.sign_up.enqueue_sync("initech")
     run_worker()

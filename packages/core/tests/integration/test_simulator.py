@@ -15,7 +15,7 @@ import pytest
 
 pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 
-EPISODES = "--always at_most_once last_cancels executor_calls late_threads"
+EPISODES = "--always at_most_once last_cancels executor_calls late_threads second_tries"
 
 
 def simulate(*arguments, module="simulator", status=0, **environment):

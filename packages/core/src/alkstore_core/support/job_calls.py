@@ -42,6 +42,7 @@ class Calls:
         "_token",
         "has_ended",
         "is_overdue",
+        "is_retried",
         "lost_write",
         "processes",
         "threads",
@@ -57,6 +58,8 @@ class Calls:
         """Whether the function has ended. Later calls are those of tasks that it has left."""
         self.is_overdue: bool = False
         """Whether the calls should stop, because they have timed out or are no longer awaited."""
+        self.is_retried: bool = False
+        """Whether the step has failed and will be called again, which may happen in this run."""
         self.was_told: bool = False
         """Whether the step has seen that, so that its value may be incomplete."""
         self.lost_write: str | None = None

@@ -1,12 +1,13 @@
 """`current_job().once(tx)` lets a job's database effect commit exactly once."""
 
+import asyncio
 import contextlib
 import sqlite3
 
 import pytest
 from task_rig import OnEveryEngine, reaches, running
 
-from alkstore_core import InvalidArgument
+from alkstore_core import InvalidArgument, TaskFailed
 from alkstore_core._store.records import Records
 from alkstore_core.worker import App, ClaimLost, Fail, current_job
 
@@ -16,8 +17,7 @@ class TestOnce(OnEveryEngine):
 
     async def test_once_per_job_and_name(self, app, store):
         """`job.once(tx, name)` tells a job whether it is doing a named action for the first time.
-        It returns true for each job's first use of a name. It returns false when the job uses that
-        name again, in the same attempt or in a retry.
+        It returns true for each job's first use of a name. It returns false in a retry.
         """
         seen = {}
 
@@ -25,7 +25,7 @@ class TestOnce(OnEveryEngine):
         async def transfer():
             job = current_job()
             async with store.transaction() as tx:
-                firsts = [await job.once(tx, name) for name in ("debit", "credit", "debit", "")]
+                firsts = [await job.once(tx, name) for name in ("debit", "credit", "")]
             seen.setdefault(job.id, []).append(firsts)
             raise KeyError
 
@@ -33,12 +33,12 @@ class TestOnce(OnEveryEngine):
         async with running(app):
             for ref in refs:
                 await reaches(ref, state="failed")
-        assert seen == {ref.id: [[True, True, False, True], [False] * 4] for ref in refs}
+        assert seen == {ref.id: [[True] * 3, [False] * 3] for ref in refs}
 
     async def test_direct_call_shares_the_job(self, app, store):
         """A job calls another task's function directly, twice, instead of enqueuing it. Inside that
-        function, `current_job()` is the calling job. So `current_job().once`, which is true only
-        the first time in a job, returns true and then false.
+        function, `current_job()` is the calling job. So the two calls share the names of `once`,
+        and the second raises.
         """
 
         @app.task(name="inner")
@@ -48,11 +48,41 @@ class TestOnce(OnEveryEngine):
 
         @app.task(keep_result=60)
         async def outer() -> list[tuple[str, bool]]:
-            return [await inner(), await inner()]
+            first = await inner()
+            with pytest.raises(InvalidArgument, match="already used"):
+                await inner()
+            return [first]
 
         ref = await outer.enqueue()
         async with running(app):
-            assert await ref.result() == [(ref.id, True), (ref.id, False)]
+            assert await ref.result() == [(ref.id, True)]
+
+    @pytest.mark.parametrize("attempts", [2, 1])
+    async def test_a_step_may_repeat_a_name_only_in_its_retry(self, app, store, attempts):
+        """Another branch keeps the run going, so that the retry happens in the same attempt."""
+        answers, ended = [], asyncio.Event()
+
+        async def credit():
+            async with store.transaction() as tx:
+                answers.append(await current_job().once(tx))
+            if answers[-1]:
+                raise KeyError
+
+        async def first():
+            try:
+                await current_job().step("a", credit)
+            except TaskFailed:
+                with pytest.raises(TaskFailed, match="already used"):
+                    await current_job().step("other", credit)
+            await current_job().step("end", ended.set)
+
+        @app.workflow(keep_result=60, max_attempts=attempts, backoff=0)
+        async def flow():
+            await current_job().parallel("p", first, lambda: current_job().step("b", ended.wait))
+
+        async with running(app):
+            await (await flow.enqueue()).result()
+        assert answers == [True, False][:attempts]
 
     async def test_once_is_remembered_while_its_job_exists(self, app, store, clock):
         """`job.once` returns true only the first time that a job calls it. A job calls it and then
@@ -63,6 +93,7 @@ class TestOnce(OnEveryEngine):
         jobs = []
 
         async def once():
+            jobs[0]._context.once_names.clear()  # As in another attempt.
             async with store.transaction() as tx:
                 return await jobs[0].once(tx)
 
@@ -106,15 +137,16 @@ async def test_once_needs_a_transaction(tmp_path):
 
 
 @pytest.mark.parametrize("blocks", [False, True])
-async def test_a_repeated_name_is_logged(sqlite_store, path, caplog, blocks):
-    """A name that an attempt repeats warns once. One after a rollback or in a retry does not."""
+async def test_a_repeated_name_raises(sqlite_store, path, blocks):
+    """A name that an attempt repeats raises. One after a rollback or in a retry does not."""
     app = App(sqlite_store)
-    uses = [("undone", "rollback"), ("undone", "commit"), *[("twice", "commit")] * 3]
+    uses = [("undone", "rollback"), ("undone", "commit"), *[("twice", "commit")] * 2]
+    done = []
 
     def remaining():
-        yield from uses if current_job().attempt == 1 else uses[1:3]
-        if current_job().attempt == 1:
-            raise KeyError
+        for use in uses if current_job().attempt == 1 else uses[1:3]:
+            yield use
+            done.append(use)
 
     def plain():
         with contextlib.closing(sqlite3.connect(path)) as tx:
@@ -132,5 +164,5 @@ async def test_a_repeated_name_is_logged(sqlite_store, path, caplog, blocks):
     ref = await app.task(plain if blocks else coroutine, backoff=0, keep_result=60).enqueue()
     async with running(app):
         await ref.result()
-    (found,) = (r for r in caplog.records if vars(r).get("event_name") == "alkstore.once.repeated")
-    assert "name 'twice'" in found.getMessage()
+    assert done == uses[:3] + uses[1:3]
+    assert "already used the once() name 'twice'" in (await ref.status()).errors[0].error

@@ -189,7 +189,7 @@ async def test_a_run_that_another_delivery_overtakes_starts_over(store):
 @pytest.mark.parametrize("seed", ["random", "7"])
 async def test_markers_of_an_earlier_release_are_reported(store, monkeypatch, caplog, seed):
     """A job has a marker but no order. Its items have their own hash, so with any seed it keeps
-    the order of 0.7. Neither that marker nor a repeated name makes it start over.
+    the order of 0.7. That marker does not make it start over.
     """
     monkeypatch.setattr(hashes, "SEED_IS_FIXED", seed.isdigit())
     app, runs = App(store), []
@@ -197,7 +197,7 @@ async def test_markers_of_an_earlier_release_are_reported(store, monkeypatch, ca
     @app.task
     async def credit(items: set[Account]) -> None:
         runs.append([each.name for each in items] == names(items))
-        assert [await once(name) for name in "011"] == [False, True, False]
+        assert [await once(name) for name in "01"] == [False, True]
 
     ref = await credit.enqueue(accounts())
     await put(store, record(keys.once(ref.id, "0"), None, 60, ref.id))

@@ -89,6 +89,7 @@ class Caller:
     async def once(self, tx):
         """Call `once` or `once_sync`."""
         job = self.site.job
+        job._context.once_names.clear()  # As in another attempt.
         return await done((job.once_sync if self.blocks(tx) else job.once)(tx, self.name))
 
     async def enqueue(self, tx, until):

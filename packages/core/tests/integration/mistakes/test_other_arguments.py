@@ -1,10 +1,11 @@
-"""A repeat of an idempotency key warns if its arguments differ."""
+"""A repeat of an idempotency key raises if its arguments differ."""
 
 import asyncio
 import contextlib
 import dataclasses
 import functools
 import json
+import pickle
 from datetime import datetime
 from decimal import Decimal
 from ipaddress import IPv4Address
@@ -16,11 +17,11 @@ import pytest
 from flow_rig import OnMemory
 from task_rig import OnEveryEngine
 
-from alkstore_core import App
+from alkstore_core import App, IdempotencyConflict
 from alkstore_core._store.records import Records
 from alkstore_core.spi import RecordWrite
 
-EVENT = "enqueue.other_arguments"
+conflict = functools.partial(pytest.raises, IdempotencyConflict, match="with other arguments")
 
 
 @dataclasses.dataclass
@@ -72,7 +73,7 @@ class TestOnEngines(OnEveryEngine):
     @pytest.mark.parametrize(
         "how", ["enqueue", "sync", "tx", "many", "name", "send", "bound", "ask"]
     )
-    async def test_only_other_arguments_warn(self, app, store, logged, how):
+    async def test_only_other_arguments_raise(self, app, store, how):
         """A true repeat does not, nor does a key that release 0.8 has stored."""
         task = app.workflow(name="pay")(pay).using(idempotency_key="k")
 
@@ -80,7 +81,10 @@ class TestOnEngines(OnEveryEngine):
             keyed = task.using(unique_key=1)
             if how == "tx":
                 async with store.transaction() as tx:
-                    await task.using(tx=tx).enqueue(cents)
+                    try:
+                        await task.using(tx=tx).enqueue(cents)
+                    finally:
+                        await tx.commit()  # The transaction is still usable.
                 return
             ways = {
                 "enqueue": lambda: task.enqueue(cents),
@@ -100,28 +104,40 @@ class TestOnEngines(OnEveryEngine):
         old = {k: v for k, v in json.loads(mark.value).items() if k != "digests"} or None
         await session.put_records([RecordWrite(mark.key, json.dumps(old), mark.version)])
         await call(50)
-        assert not logged(EVENT)
         await session.put_records([RecordWrite(*mark[:3])])
-        await call(50)
-        await call(51)
-        assert len(logged(EVENT)) == len(await store.queue("pay").jobs()) == 1
+        with conflict() as caught:
+            await call(50)
+        (job,) = await store.queue("pay").jobs()
+        assert caught.value.ref.id == job.headers["alkstore-ref"]
+        assert str(pickle.loads(pickle.dumps(caught.value))) == str(caught.value)
+
+    async def test_a_refused_batch_leaves_its_other_keys_free(self, app, store):
+        """That holds for a conflict within the batch too, which has no first job."""
+        task = app.task(name="pay")(pay)
+        first = await task.using(idempotency_key="used").enqueue(1)
+        free = task.using(idempotency_key="free", unique_key=1)
+        for other, ref in (task.using(idempotency_key="used"), first), (free, None):
+            async with store.transaction() as tx:
+                with conflict() as caught:
+                    await app.enqueue_many([task.bind(0), free.bind(3), other.bind(2)], tx=tx)
+            assert caught.value.ref == ref
+        assert len(await marks(store)) == len(await store.queue("pay").jobs()) == 1
+        assert not (await free.enqueue(4)).duplicate
 
 
 class TestDigests(OnMemory):
     """What counts as the same arguments."""
 
-    async def test_the_spelling_of_a_call_does_not_count(self, app, store, logged):
+    async def test_the_spelling_of_a_call_does_not_count(self, app, store):
         """Keywords, defaults and sending by name give the same call."""
         task = app.task(name="pay")(pay).using(idempotency_key="k")
         await app.enqueue_many([task.bind(1), task.bind(currency="eur", cents=1)])
         await app.send("pay", {"cents": 1, "currency": "eur"}, idempotency_key="k")
         await App(store).send("pay", {"cents": 1}, idempotency_key="k")
-        assert not logged(EVENT)
-        task = task.using(idempotency_key="new")
-        await app.enqueue_many([task.bind(1), task.bind(1, "usd")])
-        assert len(logged(EVENT)) == 1
+        with conflict():
+            await task.enqueue(1, "usd")
 
-    async def test_a_decorated_task_is_compared_by_name(self, app, logged):
+    async def test_a_decorated_task_is_compared_by_name(self, app):
         """Its decorator supplies the first argument."""
 
         def one_cent(function):
@@ -133,9 +149,8 @@ class TestDigests(OnMemory):
 
         task = app.task(one_cent(pay)).using(idempotency_key="k")
         await app.enqueue_many([task.bind("usd"), task.bind(currency="usd")])
-        assert not logged(EVENT)
-        await task.enqueue("gbp")
-        assert logged(EVENT)
+        with conflict():
+            await task.enqueue("gbp")
 
     @pytest.mark.parametrize(
         ("first", "second", "differs"),
@@ -156,14 +171,14 @@ class TestDigests(OnMemory):
             (Card(address="192.0.2.1"), Card(address="192.0.2.2"), True),
         ],
     )
-    async def test_values(self, app, logged, first, second, differs):
+    async def test_values(self, app, first, second, differs):
         """Neither the order of sets and dictionaries nor generated defaults count."""
         call = app.workflow(pay).using(unique_key=1, idempotency_key="k").bind(0)
-        for value in (first, second):
-            await app.send("elsewhere", {"value": value}, idempotency_key="k")
-            with pytest.raises(TimeoutError):
+        for value, is_refused in (first, False), (second, differs):
+            with conflict() if is_refused else contextlib.nullcontext():
+                await app.send("elsewhere", {"value": value}, idempotency_key="k")
+            with conflict() if is_refused else pytest.raises(TimeoutError):
                 await call.ask("in", value, timeout=0)
-        assert len(logged(EVENT)) == 2 * differs
 
     async def test_the_digest_is_the_same_in_every_process(self, app, store):
         """It is stored data, and all that is stored."""

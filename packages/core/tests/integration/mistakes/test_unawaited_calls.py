@@ -1,6 +1,7 @@
 """A call that writes logs an error if it is never awaited."""
 
 import asyncio
+import contextlib
 import copy
 import functools
 import gc
@@ -47,29 +48,36 @@ class TestUnawaited(OnMemory):
 
     @pytest.mark.parametrize("kind", ["task", "workflow"])
     @pytest.mark.parametrize("mode", ["drain", "eager"])
-    async def test_once_is_logged_once_for_each_line(self, app, logged, kind, mode):
-        """The result stays true."""
-        answers = []
+    async def test_once_is_never_true(self, app, kind, mode):
+        """The attempt fails before it makes its change."""
+        changes = []
 
-        @getattr(app, kind)
+        @getattr(app, kind)(max_attempts=1)
         def credit():
-            for _ in range(2):
-                answers.append(bool(current_job().once(None)))
-                answers.append(bool(current_job().once(None)))
+            if current_job().once(None):
+                changes.append(1)
 
-        if mode == "eager":
-            with eager(app):
+        async def run():
+            with eager(app) if mode == "eager" else contextlib.nullcontext():
                 await credit.enqueue()
-        else:
-            await credit.enqueue()
             await drain(app)
-        assert answers == [True] * 4
-        assert [each.place.rpartition(":")[0] for each in logged("call.unawaited")] == [
-            __file__
-        ] * 2
 
-    async def test_correct_uses_log_nothing(self, app, logged):
+        with pytest.raises(TypeError, match=r"call once_sync\(\)"):
+            await run()
+        assert not changes
+
+    async def test_a_call_is_logged_once_for_each_line(self, app, logged):
+        """A loop does not flood the log."""
+        for _ in range(2):
+            app.unschedule("a")
+            app.unschedule("b")
+        places = [each.place.rpartition(":")[0] for each in logged("call.unawaited")]
+        assert places == [__file__] * 2
+
+    async def test_correct_uses_log_nothing(self, app, caplog, logged):
         """The call may start later, or in another thread."""
+        gc.collect()  # The calls of earlier tests.
+        caplog.clear()
         ref = app.ref("x")
         assert await asyncio.create_task(ref.cancel()) is False
         await asyncio.to_thread(async_to_sync(CurrentJob("x", None).once), None)

@@ -14,7 +14,7 @@
 | `failovers`, `epochs` | Restart the database, lose its last commits, and rewind the history |
 | `planted_failovers` | Plants bugs in the handling of lost commits, which a seed must catch |
 | `model`, `workflow`, `check_*` | Compare the history with the guides' promises |
-| `episodes` | Adds `at_most_once`, cancels in last attempts and executor calls to a scenario |
+| `episodes` | Adds `at_most_once`, cancels, second tries and executor calls to a scenario |
 | `planted_attempts` | Plants bugs in those, and in the finality of `save_offset_tx` |
 | `replacing` | Generates, runs and checks the scenarios for `replace=True` |
 | `strictness` | Makes a scenario's workflows follow the rules, and chooses their decorator |

@@ -32,6 +32,7 @@ def check_limits(history):
     yield from _rates(history)
     yield from _group_order(stays)
     yield from _unique_keys(history, stays)
+    yield from _duplicates(history)
     yield from _turns(history, stays)
 
 
@@ -63,6 +64,8 @@ def _concurrency(history):
         shared_limits = {
             f"global concurrency of {task}": options.get("global_concurrency"),
             f"lock {options.get('lock')}": "lock" in options,
+            f"unique key {options.get('unique_key')} of {task}": "unique_key" in options
+            and options.get("unique_until") != "started",
             f"group {options.get('group')}": "group" in options and _group_limit(history, options),
         }
         # A hung job gives up its slot, but keeps its place in the limits that workers share.
@@ -140,6 +143,10 @@ def _unique_keys(history, stays):
             is_live = any(run.began > stay.entry.ended + 1 for run in runs)
             if holder.entry.ended < stay.entry.began and is_live:
                 yield "unique key", f"{stay.job} was enqueued while {holder.job} held the key"
+
+
+def _duplicates(history):
+    """A call is dropped only for a job that has neither ended nor been cancelled."""
     for request, ref in history.duplicates:
         job = history.jobs.get(ref)
         if job is None or job.task != request.answer or not job.enqueue.answer:
@@ -150,6 +157,8 @@ def _unique_keys(history, stays):
             if history.is_sound(run.claim)
         ):
             yield "unique key", f"{job} held its key after it had succeeded"
+        elif not job.redrives and any(c.answer and c.ended < request.began for c in job.cancels):
+            yield "unique key", f"{job} held its key after it had been cancelled"
 
 
 def _has_left_its_slot(history, claim):

@@ -9,7 +9,7 @@ import random
 from .engine import OUTAGES
 from .programs import Programs
 
-EPISODES = ("at_most_once", "last_cancels", "executor_calls", "late_threads")
+EPISODES = ("at_most_once", "last_cancels", "executor_calls", "late_threads", "second_tries")
 SHARE = 0.25
 """The share of the seeds that have each kind."""
 FIRST_SEED = 10_000
@@ -124,6 +124,22 @@ class _Episode:
         fault = self._fault(rng.choice(["stop", "stop", "outage", "jump", "jump", "kill", "wait"]))
         fault |= {"job": "s0", "aims": True, "after": 0.3, "seconds": 9, "lingers": True}
         return self._allowed([*events, fault])
+
+    def second_tries(self):
+        """Cancel a running job, perhaps in a transaction, and enqueue its unique key again."""
+        rng, events = self._rng, []
+        self._add("render", [1.5, 4, 9], max_attempts=rng.randint(1, 3))
+        for key in ("r0", "r1", "r2"):
+            options = {"unique_key": "render", **rng.choice([{}, {}, *_TURNS])}
+            via = rng.choice(["enqueue", "send", "many"])
+            events += [
+                {"do": "enqueue", "job": key, "task": "render", "options": options, "via": via}
+            ]
+            if rng.random() < 0.3:
+                events += [self._fault(rng.choice(["kill", "stop", "outage"])) | {"after": 0.3}]
+            tx = rng.choice([{}, {"tx": "commit"}, {"tx": "rollback"}])
+            events += [{"do": "cancel", "job": key, "running": True, "passes_tx": True, **tx}]
+        return self._allowed(events[:-1])
 
     def _add(self, name, durations, **options):
         task = self._scenario["tasks"][name] = self._programs.task(is_workflow=False)

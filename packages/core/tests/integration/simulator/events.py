@@ -262,6 +262,8 @@ class Events(Faults, Searches, Serverless):
         app = self._world.another_app() if "tx" in event else self._world.client.app
 
         async def work(tx):
+            if event.get("passes_tx"):
+                return await app.ref(job.id).cancel(tx=tx)
             with app.use_store(_Joined(tx)) if tx else contextlib.nullcontext():
                 return await app.ref(job.id).cancel()
 

@@ -81,14 +81,14 @@ class Process:
             pass
 
         self.tasks = {}
-        sturdy = {"max_attempts": 50, "visibility_timeout": 6}
+        sturdy = {"max_attempts": 50, "visibility_timeout": 6, "keep_dead": "30d"}
         if scenario.get("on_dead"):
             app.on_dead = app.task(name="alert", **sturdy)(alert)
         if "'ref'" in repr(scenario["tasks"]):
             self.tasks["follow_up"] = app.task(name="follow_up", **sturdy)(follow_up)
         for name, task in scenario["tasks"].items():
             options = {"keep_result": KEEP_S, "visibility_timeout": VISIBILITY_S}
-            options |= task.get("options", {})
+            options |= {"keep_dead": "30d", **task.get("options", {})}
             if options.pop("retry_on", False):
                 options["retry_on"] = (probe.ServiceError,)
             function = self.world.function(name)

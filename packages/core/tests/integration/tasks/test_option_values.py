@@ -1,10 +1,15 @@
 """The spellings and sizes that task options accept."""
 
+from datetime import UTC, date, datetime, time
+from decimal import Decimal
+from http import HTTPMethod
+from uuid import UUID
+
 import pytest
 from task_probes import LONG
 from task_rig import url_for
 
-from alkstore_core import App, InvalidArgument, ManualClock
+from alkstore_core import App, EnqueueOpts, InvalidArgument, ManualClock
 from alkstore_core._store.records import Records, record
 from alkstore_core.tasks._definition import signature
 from alkstore_core.tasks._schedules.stored import key_of, read_schedules
@@ -43,15 +48,30 @@ async def test_options_take_duration_text(store, clock):
     ] * 2
 
 
-async def test_run_at_in_milliseconds_is_logged(store, clock, caplog):
-    """`run_at` takes Unix time in seconds, but a caller passes milliseconds by mistake. `enqueue`
-    does not raise, and logs a warning that the time is thousands of years away.
-    """
-    task = App(store).task(lambda: None, name="takes milliseconds")
-    await task.using(run_at=clock.now()).enqueue()
-    assert not caplog.records
-    await task.using(run_at=clock.now() * 1000).enqueue()
-    assert "run_at is thousands of years away" in caplog.text
+async def test_run_at_in_milliseconds_is_rejected(store, clock):
+    """The job would never run. A queue still takes any integer, as the contract requires."""
+    app, late = App(store), clock.now() * 1000
+    await app.task(lambda: None, name="t").using(run_at=clock.now()).enqueue()
+    with pytest.raises(InvalidArgument, match="looks like milliseconds"):
+        await app.send("t", run_at=late)
+    await store.queue("q").enqueue(1, EnqueueOpts(run_at=late))
+
+
+@pytest.mark.parametrize("key", [object(), "", " ", True, 1.5, b"a", [1], (), (1, ""), (1, None)])
+async def test_unique_key_that_calls_could_share_is_rejected(store, key):
+    """`find` and `send` reject it too."""
+    task = (app := App(store)).task(lambda: None, name="t")
+    for call in task.find, lambda key: app.send("t", unique_key=key):
+        with pytest.raises(InvalidArgument, match="unique_key cannot be"):
+            await call(key)
+
+
+async def test_unique_key_is_compared_as_text(store):
+    """Each kind of id names the same job as its text does, so stored keys stay valid."""
+    task = App(store).task(lambda: None, name="t")
+    times = date(2027, 1, 1), datetime(2027, 1, 1, tzinfo=UTC), time(9)
+    for key in 0, UUID(int=1), Decimal("1.50"), *times, HTTPMethod.GET, ("a", (1, True)):
+        assert await task.using(unique_key=key).enqueue() == await task.find(str(key))
 
 
 @pytest.mark.parametrize("option", ["unique_key", "lock", "group", "delay", "timeout"])

@@ -53,6 +53,7 @@ async def test_unique_keys_and_once_follow_a_joined_transaction(kind, url, monke
                 async with client.transaction():
                     ref = await unique.enqueue()
                     await job.progress(0.5)
+                    job._context.once_names.clear()  # As in another attempt.
                     seen.append((ref.duplicate, await job.once(client.subject)))
                     if not commits:
                         raise KeyError

@@ -10,7 +10,7 @@ from attrs import Factory, define, frozen
 
 from alkstore_core import DatabaseError, Job, ManualClock, Store
 from alkstore_core.integers import saturating_add
-from alkstore_core.testing_support import Rehearsal, error_of, fire_queue_schedules
+from alkstore_core.testing_support import Calls, Rehearsal, error_of, fire_queue_schedules
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -190,7 +190,8 @@ class Draining:
 async def _ended(run: Run) -> tuple[object, BaseException | None]:
     """Run the handler and return its result or its error, catching what a worker would."""
     try:
-        return await run.route.executor.call(run), None
+        with Calls():
+            return await run.route.executor.call(run), None
     except (KeyboardInterrupt, GeneratorExit):
         raise
     except asyncio.CancelledError as error:

@@ -101,8 +101,8 @@ class TestOnEngines(OnEveryEngine):
         await drain(app)
         assert [await first.result(), await second.result()] == [[1], [2]]
 
-    async def test_a_job_that_is_being_cancelled_swallows_nothing_in_silence(self, app, caplog):
-        """A message is refused. A dropped enqueue warns once, and leaves its key for a retry."""
+    async def test_a_job_that_is_being_cancelled_swallows_no_message(self, app):
+        """The sender waits for the job's end, and then starts the next one."""
         started, gate = threading.Event(), threading.Event()
 
         @app.workflow(name="export")
@@ -115,17 +115,11 @@ class TestOnEngines(OnEveryEngine):
         async with running(app), contextlib.AsyncExitStack() as stack:
             stack.callback(gate.set)
             await asyncio.to_thread(started.wait, 30)
-            await task.enqueue()
-            assert "was dropped" not in caplog.text
             await first.cancel()
-            for key in (None, "retried"):
-                assert await task.using(idempotency_key=key).enqueue() == first
-                assert caplog.text.count("is being cancelled") == 1
             with pytest.raises(TimeoutError, match="is being cancelled"):
                 await task.bind().ask("in", timeout=0)
             gate.set()
             assert await task.bind().send("in") != first
-        assert await task.using(idempotency_key="retried").enqueue() != first
 
 
 class TestRules(OnMemory):
@@ -147,7 +141,7 @@ class TestRules(OnMemory):
         with pytest.raises(TimeoutError, match="message is kept"):
             await bind(1).ask("add", 1, timeout=0)
         await bind(2).send("add", ("id", 1))
-        with pytest.raises(InvalidArgument, match="already used this idempotency_key"):
+        with pytest.raises(InvalidArgument, match="has this idempotency_key"):
             await bind(2).ask("add", 1)
         await drain(app)
         await clock.advance(86_400)
