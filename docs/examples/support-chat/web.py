@@ -9,10 +9,10 @@ from typing import Annotated
 from uuid import UUID
 
 from fastapi import Body, FastAPI, Header, HTTPException
-from fastapi.responses import StreamingResponse
+from fastapi.responses import JSONResponse, StreamingResponse
 from fastapi.staticfiles import StaticFiles
 
-from alkstore_core import ResultUnavailable
+from alkstore_core import IdempotencyConflict, ResultUnavailable
 from conversation import View, chat, tasks
 
 
@@ -25,6 +25,13 @@ async def lifespan(_: FastAPI) -> AsyncIterator[None]:
 
 
 app = FastAPI(lifespan=lifespan)
+
+
+@app.exception_handler(IdempotencyConflict)
+async def reject_reused_key(*_: object) -> JSONResponse:
+    """Answer a client that has sent two different messages with one key."""
+    return JSONResponse({"detail": "This Idempotency-Key was used for another message."}, 422)
+
 
 Text = Annotated[str, Body(embed=True, min_length=1, max_length=500)]
 IdempotencyKey = Annotated[str | None, Header(min_length=1)]

@@ -6,6 +6,7 @@ ignores a test's own calls and those of synchronous joined transactions, which t
 """
 
 import asyncio
+import functools
 import sqlite3
 import sys
 import time
@@ -56,11 +57,11 @@ class Detector:
         return not frame.f_locals["connection"].dialect.is_async
 
 
-def _watched(detector):
+def _watched(detector, factory):
     class Cursor(sqlite3.Cursor):
         pass
 
-    class Connection(sqlite3.Connection):
+    class Connection(factory):
         def cursor(self, factory=Cursor):
             return super().cursor(factory)
 
@@ -74,7 +75,7 @@ def _watched(detector):
         setattr(owner, name, call)
 
     for name in ("execute", "executemany", "executescript", "commit", "rollback", "close"):
-        watch(Connection, sqlite3.Connection, name)
+        watch(Connection, factory, name)
     for name in ("execute", "executemany", "executescript", "fetchone", "fetchmany", "fetchall"):
         watch(Cursor, sqlite3.Cursor, name)
     return Connection
@@ -84,14 +85,12 @@ def _watched(detector):
 def blocking_calls(monkeypatch):
     """Fail the test if the library blocks an event loop."""
     detector = Detector()
-    factory = _watched(detector)
+    watched = functools.cache(functools.partial(_watched, detector))
     connect, sleep = sqlite3.connect, time.sleep
 
     def watched_connect(*args, **kwargs):
         detector.look("sqlite3.connect")
-        given = kwargs.get("factory", sqlite3.Connection)
-        is_plain = given is sqlite3.Connection
-        kwargs["factory"] = factory if is_plain else type(given.__name__, (given, factory), {})
+        kwargs["factory"] = watched(kwargs.get("factory", sqlite3.Connection))
         return connect(*args, **kwargs)
 
     def watched_sleep(seconds):

@@ -92,7 +92,7 @@ async def idempotency(case: Case, age: str) -> None:
         first = await on.note.using(**options).enqueue(1)
         await on.work()
         await case.advance(5000)
-        found = await on.commit(partial(_enqueue, on, options, 2))
+        found = await on.commit(partial(_enqueue, on, options, 1))
         expect_equal(found, first.id, f"the job of a repeated call, with {options}")
         await on.take_snapshot()
         await case.advance(5000)
@@ -135,13 +135,16 @@ async def once(case: Case, age: str) -> None:
     await on.take_snapshot()
     ref = await stalled.enqueue()
     await on.work()
-    (job,) = jobs
+    await case.advance(61)
+    await on.work()
+    job, retry = jobs  # One attempt may not use a name twice.
     expect_equal(await on.commit(job.once), True, "the first `once` of a new job")
-    expect_equal(await on.commit(job.once), False, "the second `once`")
+    expect_equal(await on.commit(retry.once), False, "the second `once`")
     await on.take_snapshot()
     async with on.store.transaction() as rival:
         await job.once(rival, "used")
-    expect_equal(await on.commit(partial(job.once, name="used")), False, "`once` after a rival's")
+    is_first = await on.commit(partial(retry.once, name="used"))
+    expect_equal(is_first, False, "`once` after a rival's")
     await on.take_snapshot()
     await ref.cancel()
     with expect_raises(ClaimLost, "`once` of a job that is gone"):

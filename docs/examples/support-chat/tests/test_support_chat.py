@@ -173,6 +173,8 @@ def test_declined_refund_is_not_paid(shop):
             lines = [line["text"] for line in client.get(chat).json()["lines"]]
             request = {"json": {"text": "Hello"}, "headers": {"Idempotency-Key": "question"}}
             answers = [client.post(f"{chat}/questions", **request).json() for _ in range(2)]
+            request["json"] = {"text": "Another question"}
+            assert 422 == client.post(f"{chat}/questions", **request).status_code
             (last,) = client.get(chat).json()["lines"][7:]
     assert [last["text"]] * 2 == answers
     assert messages == lines[::2]

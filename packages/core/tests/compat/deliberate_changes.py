@@ -39,8 +39,8 @@ CHANGES = [
     ),
     Change(
         "calls",
-        (r"(step|unannotated step|child): datetime in zone\n",),
-        "The values of steps and children keep their time zones.",
+        (r"(step|unannotated step|child|enqueue|retry|send|replay|result): datetime in zone\n",),
+        "Arguments, results and the values of steps keep their time zones.",
     ),
     Change(
         "django",

@@ -7,7 +7,7 @@ from datetime import timedelta
 
 import pytest
 from releases import each_recording
-from sample_chains import KEYS, LINES, TOPIC, Chains
+from sample_chains import JOBS, KEYS, LINES, TOPIC, Chains
 from sample_data import known_fields
 from sample_flows import MIDNIGHT, WAIT, eventually, outcomes
 from write_chains import read
@@ -76,23 +76,25 @@ async def test_old_chains_and_logs_read_the_same(release, engine, flows):
 
 async def test_old_idempotency_keys_last_for_their_time(flows, refs, clock):
     """A repeat returns the job of an earlier release, in any state, until its key expires."""
+    keys = KEYS | {"brief key": "brief"}
 
-    async def enqueue(key):
-        return await flows.trip.using(idempotency_key=key).enqueue("again", "first")
+    async def enqueue(label):
+        task = flows.trip.using(idempotency_key=keys[label])
+        return await task.enqueue(label, JOBS.get(label, "first"))
 
-    for label, key in (KEYS | {"brief key": "brief"}).items():
-        again = await enqueue(key)
+    for label in keys:
+        again = await enqueue(label)
         assert (refs[label].id, True) == (again.id, again.duplicate), label
     await clock.advance(timedelta(days=6).total_seconds())
-    assert not (await enqueue("brief")).duplicate
-    assert (await enqueue(KEYS["dead"])).duplicate
+    assert not (await enqueue("brief key")).duplicate
+    assert (await enqueue("dead")).duplicate
 
 
 async def test_a_repeat_of_an_old_message_gets_the_first_outcome(flows, refs):
     """A repeat returns the first job or reply, even if that job has ended or continued."""
     for label in ("sent", "sent and ended"):
-        assert refs[label].id == (await flows.call(label, "a").send(TOPIC, "again")).id
-    assert "a" == await flows.call("asked", "a").ask(TOPIC, "again", str, timeout=10)
+        assert refs[label].id == (await flows.call(label, "a").send(TOPIC, "a")).id
+    assert "a" == await flows.call("asked", "a").ask(TOPIC, "a", str, timeout=10)
 
 
 async def test_an_old_chain_is_read_from_its_first_job(refs):

@@ -13,7 +13,7 @@ from sample_flows import MIDNIGHT, outcomes
 from sample_receipts import TOPIC, Receipts, basket
 from write_receipts import read
 
-from alkstore_core import ManualClock, open_store
+from alkstore_core import IdempotencyConflict, ManualClock, open_store
 from alkstore_core.worker import App, ResultUnavailable
 
 pytestmark = each_recording("receipts")
@@ -47,13 +47,16 @@ def refs(release, engine):
 
 @pytest.fixture
 def warnings_of(refs, caplog):
-    """Return a function that awaits a repeat of a job's call, and returns its log events."""
+    """Return a function that awaits a repeat of a job's call, and returns its warnings or error."""
 
     async def repeat(label, call):
         caplog.clear()
         # A process warns only once for each line that makes such a call.
         with mock.patch("alkstore_core.support.frames._reported", set()):
-            ref = await call
+            try:
+                ref = await call
+            except IdempotencyConflict as error:
+                return ["conflict"] if error.ref.id == refs[label] else [error]
         assert (refs[label], True) == (ref.id, ref.duplicate)
         return [each.event_name.removeprefix("alkstore.enqueue.") for each in caplog.records]
 
@@ -68,21 +71,21 @@ async def test_old_unread_messages_read_the_same(release, engine, flows):
 
 
 async def test_old_digests_match_only_the_same_arguments(flows, warnings_of):
-    """A repeat warns only if its arguments differ. A generated default matches by the digest of
+    """A repeat raises only if its arguments differ. A generated default matches by the digest of
     the given values, and a class in place of a dict by that of the JSON.
     """
-    for total, expected in (("9.9", []), ("9.91", ["other_arguments"])):
+    for total, expected in (("9.9", []), ("9.91", ["conflict"])):
         assert expected == await warnings_of("basket", flows.buy("basket").enqueue(basket(total)))
     sender = App(flows.store)
-    for size, expected in ((1.0, []), (3, ["other_arguments"])):
+    for size, expected in ((1.0, []), (3, ["conflict"])):
         arguments = {"note": "", "what": Order([size, 2.5])}
         call = sender.send("buy", arguments, idempotency_key="json")
         assert expected == await warnings_of("json", call)
 
 
 async def test_old_digests_match_only_the_same_message(flows, warnings_of):
-    """A repeat of a message that an earlier release has sent warns only if its value differs."""
-    for value, expected in (("read", []), ("another", ["other_arguments"])):
+    """A repeat of a message that an earlier release has sent raises only if its value differs."""
+    for value, expected in (("read", []), ("another", ["conflict"])):
         assert expected == await warnings_of("sent", flows.call("sent", "read").send(TOPIC, value))
 
 

@@ -110,8 +110,8 @@ class TestOtherFeatures(OnMemory):
         pay, paid = declare(app)
         task = pay.using(idempotency_key="k", idempotency_ttl=10**30)
         async with eager(app):
-            await app.enqueue_many([task.bind(1), task.bind(2), pay.bind(3)])
-            assert await (await task.enqueue(4)).result() == 1
+            await app.enqueue_many([task.bind(1), task.bind(1), pay.bind(3)])
+            assert await (await task.enqueue(1)).result() == 1
         assert sorted(paid) == [1, 3]
 
     async def test_a_copy_keeps_the_key_and_its_expiry(self, app, store, clock):

@@ -45,5 +45,7 @@ class JoinedConnection(ABC):
     async def command(self, sql: str) -> None:
         """Execute `BEGIN`, `COMMIT` or `ROLLBACK`, or the database's equivalent.
 
-        Core sends them around a call, and only if `in_transaction` was false before it.
+        Core sends them around a call, and only if `in_transaction` was false before it. When a
+        test joins a store, core also sends `SAVEPOINT`, `RELEASE SAVEPOINT` and `ROLLBACK TO
+        SAVEPOINT`, each with a name.
         """

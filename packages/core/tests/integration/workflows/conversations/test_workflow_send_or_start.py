@@ -148,6 +148,9 @@ class TestRules(OnMemory):
         async with running(app):
             with pytest.raises((ResultUnavailable), match="was delivered"):
                 await bind(1).ask("add", 1, timeout=1)
+        await bind(3).send("other", 1)
+        with pytest.raises(InvalidArgument, match="so there is no reply"):
+            await bind(3).ask("other", 1)
 
     async def test_deleting_a_dead_job_starts_afresh(self, app, store):
         """Until then, a sender to its closed topic is told so at once."""

@@ -209,7 +209,12 @@ async def hands_over(job, order, *is_successor, decides=False):
 
 REMEDIES = {
     "once twice": Remedy(
-        "keep this one for the first", two_onces, partial(two_onces, second="b"), "a b", "task"
+        "keep this one for the first",
+        two_onces,
+        partial(two_onces, second="b"),
+        "a b",
+        "task",
+        stops_again=True,
     ),
     "transaction for once": Remedy(
         "inside the transaction's function",

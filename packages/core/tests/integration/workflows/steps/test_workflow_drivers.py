@@ -113,7 +113,7 @@ async def _check_repeats(site, begin):
     async def note(value: str = "") -> None:
         seen.append(value or await current_job().receive("in", str))
 
-    for value in ("rolled back", "first", "repeat"):
+    for value in ("rolled back", "first", "first"):
         with contextlib.suppress(KeyError):
             async with begin() as tx:
                 task = note.using(idempotency_key="event", tx=tx)

@@ -58,9 +58,9 @@ class Cases:
         with transaction.atomic():
             assert "pending" == unique.enqueue_sync("a").status_sync().state
             transaction.set_rollback(True)
-        assert [False, True] == [unique.enqueue_sync(text).duplicate for text in "bc"]
+        assert [False, True] == [unique.enqueue_sync(text).duplicate for text in "bb"]
         assert write.using(unique_key="k").enqueue_sync("d").duplicate
-        assert write.using(idempotency_key="i").enqueue_sync("e").duplicate
+        assert write.using(idempotency_key="i").enqueue_sync("b").duplicate
         assert_enqueued(write, count=1)
         assert_enqueued(write, {"text": "b"})
 
