@@ -48,7 +48,7 @@ FROM job)) THEN $12::VARCHAR ELSE (SELECT found.version
 FROM found
 WHERE (SELECT count(*) AS count_3
 FROM alkstore.__alkstore_jobs
-WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($9::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND NOT (current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND (xmax <> '0' AND xmax <> xmin))) > 0 AND (SELECT count(*) AS count_4
+WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($9::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND strpos(alkstore.__alkstore_jobs.headers, '"alkstore-inbox"') = 0 AND NOT (current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND (xmax <> '0' AND xmax <> xmin))) > 0 AND (SELECT count(*) AS count_4
 FROM alkstore.__alkstore_records
 WHERE alkstore.__alkstore_records.key = ('cancel/' || found.version)) = 0) END AS anon_1, CASE WHEN (EXISTS (SELECT *
 FROM job)) THEN (SELECT CASE WHEN pg_try_advisory_xact_lock(7020103762184334181) THEN CASE WHEN ((SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_5
@@ -100,7 +100,7 @@ WHERE alkstore.__alkstore_records.key = $13::VARCHAR AND alkstore.__alkstore_rec
 FROM found
 WHERE (SELECT count(*) AS count_3
 FROM alkstore.__alkstore_jobs
-WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND NOT (current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND (xmax <> '0' AND xmax <> xmin))) > 0 AND (SELECT count(*) AS count_4
+WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND strpos(alkstore.__alkstore_jobs.headers, '"alkstore-inbox"') = 0 AND NOT (current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND (xmax <> '0' AND xmax <> xmin))) > 0 AND (SELECT count(*) AS count_4
 FROM alkstore.__alkstore_records
 WHERE alkstore.__alkstore_records.key = ('cancel/' || found.version)) = 0) FOR UPDATE) END AS anon_1, CASE WHEN (EXISTS (SELECT *
 FROM job)) THEN (SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_5
@@ -136,7 +136,7 @@ WHERE alkstore.__alkstore_records.key = $13::VARCHAR AND alkstore.__alkstore_rec
 FROM found
 WHERE (SELECT count(*) AS count_3
 FROM alkstore.__alkstore_jobs
-WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND NOT (current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND (xmax <> '0' AND xmax <> xmin))) > 0 AND (SELECT count(*) AS count_4
+WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND strpos(alkstore.__alkstore_jobs.headers, '"alkstore-inbox"') = 0 AND NOT (current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND (xmax <> '0' AND xmax <> xmin))) > 0 AND (SELECT count(*) AS count_4
 FROM alkstore.__alkstore_records
 WHERE alkstore.__alkstore_records.key = ('cancel/' || found.version)) = 0) FOR UPDATE),
 overwritten AS

@@ -193,7 +193,7 @@ async def test_a_duplicate_leaves_the_job_unlocked(steps, begin, level, until):
     assert await (await tx.execute("SHOW lock_timeout")).fetchone() == ("7s",)
     async with asyncio.timeout(20):
         handle = await steps.claim()
-        assert await steps.confirm(handle) == ({}, {})
+        assert await steps.confirm(handle) == ({}, {}, {})
         assert await handle.heartbeat(60)
         assert await handle.ack()
 
@@ -240,7 +240,7 @@ async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
     tx = await begin(level)
     new = await steps.enqueue(tx=tx)
     handle = await steps.redrive()
-    waiting, duplicates = await steps.confirm(handle)
+    waiting, duplicates, _ = await steps.confirm(handle)
     assert (list(waiting), duplicates) == ([dead.id], {})
     assert await steps.busy(waiting)
 
@@ -287,7 +287,7 @@ async def test_enqueue_does_not_take_the_key_of_a_job_redriven_meanwhile(
 
     async def start_and_lock(*arguments):
         monkeypatch.undo()
-        assert await steps.confirm(await steps.redrive()) == ({}, {})
+        assert await steps.confirm(await steps.redrive()) == ({}, {}, {})
         return await lock(*arguments)
 
     monkeypatch.setattr(JoinedSession, "add_or_lock_records", start_and_lock)
@@ -308,7 +308,7 @@ async def test_enqueue_fails_if_a_seemingly_expired_job_has_started(steps, clock
     """
     await steps.enqueue(expires=5)
     tx = await begin(level)
-    assert await steps.confirm(await steps.claim()) == ({}, {})
+    assert await steps.confirm(await steps.claim()) == ({}, {}, {})
     await clock.advance(6)
     with serialization_failure():
         await steps.enqueue(tx=tx)
@@ -433,7 +433,7 @@ async def test_duplicate_in_a_batch_does_not_lock_the_existing_job(steps, begin,
     await steps.enqueue()
     refs = await steps.enqueue_many([7, 8], tx=await begin(level))
     assert [ref.duplicate for ref in refs] == [True, False]
-    assert await steps.confirm(await steps.claim()) == ({}, {})
+    assert await steps.confirm(await steps.claim()) == ({}, {}, {})
 
 
 async def test_new_keys_do_not_conflict(steps, begin):

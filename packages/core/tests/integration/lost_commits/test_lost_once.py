@@ -13,7 +13,7 @@ from sqlalchemy import create_engine, text
 from task_rig import counts, running
 from waiting import until
 
-from alkstore_core import DeadJob, current_job
+from alkstore_core import DeadJob, InvalidArgument, current_job
 from alkstore_core._state import keys
 from alkstore_core._store.records import Records, record
 from alkstore_core.worker import Fail, TaskFailed
@@ -52,6 +52,13 @@ async def undone(manager):
             raise KeyError
 
 
+async def repeat_debit(client):
+    """Use that name again, and roll back. `once` raises unless the first use has been lost."""
+    with contextlib.suppress(InvalidArgument):
+        async with undone(client.transaction()):
+            await book(client, "debit")
+
+
 async def across_failover(bank, kind, before, **options):
     """Run a job that calls `before` with a client, fails over, and then books a credit."""
 
@@ -79,8 +86,7 @@ async def test_lost_debit_is_repeated_before_the_credit(bank, kind):
             await book(client, "debit")
             async with undone(savepoint(client)):
                 await client.execute("SELECT 1")
-        async with undone(client.transaction()):
-            await book(client, "debit")
+        await repeat_debit(client)
 
     assert await across_failover(bank, kind, debit) == (2, ["debit", "credit"])
     assert len(bank.logged("job.commits_lost")) == 1
@@ -356,8 +362,7 @@ async def test_repeat_that_is_rolled_back_does_not_replace_a_lost_once(bank):
     async def debit_twice(client):
         await bank.book("debit")
         await bank.fail_over_async()
-        async with undone(client.transaction()):
-            await book(client, "debit")
+        await repeat_debit(client)
 
     assert await across_failover(bank, "raw-asyncpg", debit_twice) == (2, ["debit", "credit"])
 

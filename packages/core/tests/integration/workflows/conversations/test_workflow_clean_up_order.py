@@ -348,7 +348,7 @@ async def test_a_long_wait_is_logged_and_reported(hotel, clock, caplog):
         for seconds, warnings, count in ((59, 0, 0), (15, 1, 0), (300, 1, 1)):
             await clock.advance(seconds)
             await hotel.reason()
-            assert caplog.text.count("is a clean-up, and still waits") == warnings
+            assert caplog.text.count("still waits for") == warnings
             assert await findings() == [("queue.blocked", "release", True)] * count
         await hotel.finish()
         assert not await findings()
