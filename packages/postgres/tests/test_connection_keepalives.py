@@ -172,12 +172,13 @@ async def test_errors_of_a_full_pool_name_the_unreachable_server_first(postgres_
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if "sqlite" not in kind])
 async def test_event_or_marker_sets_keepalives_for_its_transaction(store, postgres_url, seen, kind):
     """An enqueue holds up nobody, so it sets none. A second write keeps them."""
+    names = iter(["first", "second"])
 
     async def work():
         async with connect(kind, postgres_url) as client:
             for write in (
                 lambda: store.join(client.subject).publish_tx("orders", 1),
-                lambda: current_job().once(client.subject),
+                lambda: current_job().once(client.subject, next(names)),
                 lambda: store.join(client.subject).enqueue_tx("q", 1),
             ):
                 async with client.transaction():
