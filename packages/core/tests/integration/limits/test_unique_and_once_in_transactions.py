@@ -246,7 +246,7 @@ async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
 
     await (tx.commit() if commits else tx.rollback())
     assert not await steps.busy(waiting)
-    assert await steps.confirm(handle) == ({}, {dead.id: new.id} if commits else {})
+    assert await steps.confirm(handle) == ({}, {dead.id: new.id} if commits else {}, {})
     assert (await steps.enqueue()).id == (new.id if commits else dead.id)
 
 
