@@ -17,7 +17,6 @@ from alkstore_core._state.selection import Selection, select
 from alkstore_core.cli._errors import NoDatabase
 from alkstore_core.cli._task_names import full_name, mention_full_name
 from alkstore_core.registry import NEEDS_URL
-from alkstore_core.sql.drivers.sqlite_mounts import mount_problem
 from alkstore_core.support.capabilities import ProbesServer
 from alkstore_core.support.platforms import sqlite_uri
 from alkstore_core.support.urls import SecretUrl, is_connection_string, public_parts, shown_url
@@ -58,13 +57,10 @@ async def opened(url: str | None, *, create: bool = False) -> AsyncGenerator[Sto
                 f"there is no file {path}; check the path, or create it with alkstore worker "
                 "or enqueue --create"
             )
-        # The store would refuse it too, but its tables may be in another container's log.
-        if problem := mount_problem(str(path)):
-            raise NoDatabase(problem)
         if not await asyncio.to_thread(_has_tables, path):
             raise NoDatabase(
                 f"{path} has no alkstore tables and was not changed; use your application's "
-                "database file"
+                "database file, and in a container, mount the directory that contains it"
             )
     async with _store_at(url) as store:
         yield store

@@ -6,8 +6,10 @@ import sys
 import pytest
 from click.testing import CliRunner
 
+from alkstore_core import open_store
 from alkstore_core.cli._root import root
 from alkstore_core.sql.drivers import sqlite_mounts
+from alkstore_core.sync import SyncStore
 
 
 def refusal(url):
@@ -19,9 +21,13 @@ def refusal(url):
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no table of mounts")
-def test_a_file_that_is_mounted_alone(tmp_path, monkeypatch):
-    """The file looks empty, because its tables are in the log of another container."""
+@pytest.mark.parametrize("has_tables", [True, False])
+def test_a_file_that_is_mounted_alone(tmp_path, monkeypatch, has_tables):
+    """The file may look empty, because its tables are in the log of another container."""
     (file := tmp_path.resolve() / "app.db").touch()
+    if has_tables:
+        with SyncStore(open_store(f"sqlite:///{file}")):
+            pass
     monkeypatch.setattr(sqlite_mounts, "MOUNTS", table := tmp_path / "mountinfo")
     table.write_text(f"1 9 8:1 /a {file} rw\n")
     assert "mount the directory" in refusal(f"sqlite:///{file}")
