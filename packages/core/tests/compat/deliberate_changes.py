@@ -20,6 +20,11 @@ class Change(NamedTuple):
 
 CHANGES = [
     Change(
+        "django",
+        (r"loggers: lost alkstore_core\.schemas",),
+        "Its only warning, about a deployment's own `search_path`, has become an error.",
+    ),
+    Change(
         "api",
         (r"alkstore_core\S+App.workflow: .*check_arguments",),
         "Arguments are compared by default, because a saved value could belong to other work.",
