@@ -304,6 +304,7 @@ async def test_migrations_create_the_declared_tables(engine):
             "include_name": lambda name, kind, _: (
                 name == "alkstore" if kind == "schema" else name != REVISION_TABLE
             ),
+            "autogenerate_plugins": ["alembic.autogenerate.*", "~alembic.autogenerate.alkstore"],
             "version_table": VERSION_TABLE,
             "version_table_schema": "alkstore",
         }

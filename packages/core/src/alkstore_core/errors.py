@@ -143,7 +143,7 @@ class NotSupported(DatabaseError):  # noqa: N818
 
 
 class LeadershipLost(AlkstoreError):  # noqa: N818
-    """`run_schedules` lost its leader lease and stopped firing schedules. Call it again."""
+    """A lock's block or `run_schedules` lost its lease. Acquire the lock, or call it, again."""
 
 
 class CopyRefused(AlkstoreError):  # noqa: N818

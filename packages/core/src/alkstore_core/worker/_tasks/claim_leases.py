@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING, cast
 from alkstore_core._job_records import layout
 from alkstore_core._job_records.clean_ups import claim_leases
 from alkstore_core._process.timers import Alarm, Retrier
+from alkstore_core._runtime.stand_in import STAND_IN
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.support.job_calls import is_running
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog
-from alkstore_core.worker._loop.stand_in import STAND_IN
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
