@@ -16,7 +16,7 @@ POSIX_ONLY = re.compile(
     r"|socket\.(?:AF_UNIX|MSG_DONTWAIT|SO_REUSE\w+)|select\.e?poll|faulthandler\.register"
     r"|add_signal_handler|create_subprocess_\w+|sys\.platform|os\.name\b)"
 )
-LINUX_ONLY = {"process_one.py", "_log_monitor.py"}
+LINUX_ONLY = {"process_one.py", "_log_monitor.py", "sqlite_in_use.py", "sqlite_locks.py"}
 
 
 def test_posix_only_calls_appear_only_in_the_allowed_modules():

@@ -11,16 +11,17 @@ import weakref
 from collections.abc import Callable
 from typing import Any, Final, TypeAlias
 
+from alkstore_core.errors import DatabaseError
 from alkstore_core.support.failed_writes import not_committed
 
-Guard: TypeAlias = Callable[[bool], None]
-"""Call it once, with true when the write starts, or with false when it is dropped."""
+Guard: TypeAlias = Callable[[], object]
+"""Call it when the write starts."""
 
 
 def guard_commit(tx: Any, problem: str) -> Guard | None:
-    """Return the guard for a new write in the current transaction of `tx`, if it can have one.
+    """Make the next commit of `tx` raise, with `problem` as the reason, until the guard is called.
 
-    `problem` becomes the reason in the commit's error.
+    Return `None` if that is not possible.
     """
     if (own := getattr(tx, "_guard_commit", None)) is not None:  # A transaction handle.
         return own(problem)  # type: ignore[no-any-return]
@@ -46,96 +47,93 @@ def _sqlalchemy_target(tx: Any) -> Any:
     return tx if isinstance(tx, Session | Connection) else None
 
 
-def _guard_sqlalchemy(target: Any, problem: str) -> Guard:
-    began = target.get_transaction()
-    # Listeners are slow to add, so wait for a drop if the transaction can be recognized by then.
-    ended = _commits_of(target).ended if began is None else None
+class Unstarted:
+    """The writes of one transaction that have been called, but not awaited."""
 
-    def settle(has_started: bool) -> None:
-        if has_started:
-            return
-        # A traceback can keep a coroutine until a later transaction, which must not fail.
-        commits = _commits_of(target)
-        if commits.ended == ended if began is None else target.get_transaction() is began:
-            commits.problem = problem
+    def __init__(self) -> None:
+        self._problems: dict[object, str] = {}
 
-    return settle
+    def add(self, problem: str) -> Guard:
+        """Implement `guard_commit`."""
+        self._problems[write := object()] = problem
+        return functools.partial(self._problems.pop, write, None)
 
-
-class _Commits:
-    """The listeners on one SQLAlchemy session or connection."""
-
-    def __init__(self, target: Any) -> None:
-        from sqlalchemy import Connection, event  # noqa: PLC0415
-
-        self.ended = 0
-        """The number of transactions that have ended."""
-        self.problem: str | None = None
-        """Why the current transaction must not commit, or the next one if none has begun."""
-        if isinstance(target, Connection):
-            event.listen(target, "commit", self._connection_commits)
-            event.listen(target, "rollback", self._end)
-        else:
-            event.listen(target, "before_commit", self._session_commits)
-            event.listen(target, "after_transaction_end", self._session_ends)
-
-    def _end(self, *_: object) -> None:
-        self.ended, self.problem = self.ended + 1, None
-
-    def _connection_commits(self, connection: Any) -> None:
-        problem = self.problem
-        self._end()
-        if problem is not None:
-            # SQLAlchemy would leave the driver's transaction open, for its next commit to store.
-            connection.connection.rollback()
+    def check(self) -> None:
+        """Raise `DatabaseError` if there is such a write."""
+        for problem in list(self._problems.values()):
             raise not_committed(problem)
 
-    def _session_commits(self, _session: object) -> None:
-        if self.problem is not None:
-            raise not_committed(self.problem)
+    def clear(self, *_: object) -> None:
+        """Forget the writes of a transaction that has ended, so that they fail no later one."""
+        self._problems.clear()
 
-    def _session_ends(self, _session: object, transaction: Any) -> None:
+
+_of_sqlalchemy: Final[weakref.WeakKeyDictionary[Any, Unstarted]] = weakref.WeakKeyDictionary()
+"""By session or connection."""
+
+
+def _guard_sqlalchemy(target: Any, problem: str) -> Guard:
+    if (writes := _of_sqlalchemy.get(target)) is None:
+        from sqlalchemy import Connection, event  # noqa: PLC0415
+
+        writes = _of_sqlalchemy[target] = Unstarted()
+        if isinstance(target, Connection):
+            event.listen(target, "commit", _connection_commits)
+            event.listen(target, "rollback", writes.clear)
+        else:
+            _listen_to_sessions()
+    return writes.add(problem)
+
+
+def _connection_commits(connection: Any) -> None:
+    try:
+        _of_sqlalchemy[connection].check()
+    except DatabaseError:
+        _of_sqlalchemy[connection].clear()
+        # SQLAlchemy would leave the driver's transaction open, for its next commit to store.
+        connection.connection.rollback()
+        raise
+
+
+@functools.cache
+def _listen_to_sessions() -> None:
+    from sqlalchemy import event  # noqa: PLC0415
+    from sqlalchemy.orm import Session  # noqa: PLC0415
+
+    def commits(session: Session) -> None:
+        if session in _of_sqlalchemy and not session.in_nested_transaction():
+            _of_sqlalchemy[session].check()
+
+    def ends(session: Session, transaction: Any) -> None:
         if transaction.parent is None:
-            self._end()
+            _of_sqlalchemy.pop(session, None)
+
+    event.listen(Session, "before_commit", commits)
+    event.listen(Session, "after_transaction_end", ends)
 
 
-_commits: Final[weakref.WeakKeyDictionary[Any, _Commits]] = weakref.WeakKeyDictionary()
-
-
-def _commits_of(target: Any) -> _Commits:
-    if target not in _commits:
-        _commits[target] = _Commits(target)
-    return _commits[target]
-
-
-def _guard_django(proxy: Any, problem: str) -> Guard:
-    connection = proxy.rollback.__self__  # `django.db.connection` stands for each thread's own.
-    # Django replaces this list whenever a transaction ends, or a savepoint is rolled back.
-    hooks = connection.run_on_commit
-
-    def settle(has_started: bool) -> None:
-        if not has_started and connection.in_atomic_block and connection.run_on_commit is hooks:
-            connection.on_commit(_MissingWrite(problem))
-            connection.commit = functools.partial(_commit_django, connection)
-
-    return settle
-
-
-class _MissingWrite:
+class _DjangoHook(Unstarted):
     """A commit hook that does nothing. Django discards it if it rolls back the write's block."""
-
-    def __init__(self, problem: str) -> None:
-        self.problem = problem
 
     def __call__(self) -> None:
         pass
 
 
+def _guard_django(proxy: Any, problem: str) -> Guard:
+    connection = proxy.rollback.__self__  # `django.db.connection` stands for each thread's own.
+    connection.on_commit(hook := _DjangoHook())
+    connection.commit = functools.partial(_commit_django, connection)
+    return hook.add(problem)
+
+
 def _commit_django(connection: Any) -> None:
     """Stand in for the connection's next commit, because Django has no hook that precedes it."""
     del connection.commit
-    for _, hook, _ in connection.run_on_commit:
-        if isinstance(hook, _MissingWrite):
-            connection.rollback()
-            raise not_committed(hook.problem)
+    try:
+        for _, hook, _ in connection.run_on_commit:
+            if isinstance(hook, _DjangoHook):
+                hook.check()
+    except DatabaseError:
+        connection.rollback()
+        raise
     connection.commit()

@@ -8,6 +8,7 @@ from unittest import mock
 import pytest
 from flow_rig import OnMemory, settle
 from join_clients import KINDS, connect, done
+from sqlalchemy.ext.asyncio import AsyncSession
 from task_rig import OnEveryEngine, running
 from waiting import until
 
@@ -94,7 +95,7 @@ def test_the_async_form_fails_a_blocking_transaction(path):
 @pytest.mark.drivers
 @pytest.mark.parametrize("kind", FRAMEWORKS)
 async def test_frameworks_commit_nothing(kind, request, path, monkeypatch):
-    """Only the transaction of the dropped call fails, whether or not it had begun by then."""
+    """Only the call's transaction fails, also if it had yet to begin or a variable has the call."""
     monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
     address = path if "sqlite" in kind else request.getfixturevalue("postgres_url")
     store = SqliteStore(address) if "sqlite" in kind else PostgresStore(address)
@@ -117,12 +118,29 @@ async def test_frameworks_commit_nothing(kind, request, path, monkeypatch):
             if hasattr(client.subject, "rollback"):
                 await done(client.subject.rollback())
             kept = []
-            await commit(**{when: lambda slip=slip, kept=kept: kept.append(slip())})
+            with refused():
+                await commit(**{when: lambda slip=slip, kept=kept: kept.append(slip())})
+            if hasattr(client.subject, "rollback"):
+                await done(client.subject.rollback())
             await commit(after=kept.clear)  # A late drop.
             with contextlib.suppress(ZeroDivisionError):
                 await commit(after=lambda slip=slip: (slip(), None)[1] or 1 / 0)
             await commit()
-            assert len(await store.queue("orders").jobs()) == (stored := stored + 3)
+            assert len(await store.queue("orders").jobs()) == (stored := stored + 2)
+
+
+async def test_a_savepoint_may_commit_before_a_later_write_starts(sqlite_store, path):
+    """Only the outermost commit needs every call to have started."""
+    task = App(sqlite_store).task(name="t")(lambda: None)
+    async with (
+        connect("prepared-aiosqlite", path) as client,
+        AsyncSession(client.subject.engine) as session,
+        session.begin(),
+    ):
+        for call in [task.using(tx=session).enqueue() for _ in range(2)]:
+            async with session.begin_nested():
+                await call
+    assert len(await sqlite_store.queue("t").jobs()) == 2
 
 
 async def test_a_bare_driver_is_logged(sqlite_store, path, logged):

@@ -140,14 +140,15 @@ def warned(caplog, monkeypatch):
 @pytest.mark.parametrize(
     ("kind", "data"),
     [
-        *((kind, OLD) for kind in (Price, Slotted, Validated, Model, Row, TableRow, Price | None)),
+        *((kind, OLD) for kind in (Price, Validated, Model, Row, TableRow, Price | None)),
         *((kind, OLD) for kind in (NewType("Cost", Price), Annotated[Price, ""], Price | Box[int])),
         *((kind[Price], [OLD, OLD]) for kind in (list, frozenset, Sequence, deque)),
         *((kind, {"item": OLD}) for kind in (Box[Price], Holder, dict[str, Price], model(Typed))),
+        (Slotted, {**OLD, "_item": None}),
         (Slotted, {"amount": 1, "_item": OLD}),
         (Open, {"amount": 1, "more": 2, "item": OLD}),
         (Upper, {"ITEM": {"AMOUNT": 5, "unit": "USD"}}),
-        (Tree, {"amount": 1, "children": [OLD]}),
+        (Tree, {"amount": 1, "children": [{**OLD, "children": []}]}),
         (Pair, [OLD]),
         (tuple[OldPrice, Price], [OLD, OLD]),
         (dict[int, Price], {"1": OLD}),

@@ -66,6 +66,14 @@ async def test_unique_key_that_calls_could_share_is_rejected(store, key):
             await call(key)
 
 
+def test_lock_that_is_no_id_is_rejected():
+    """Two objects for one account would have different names, and so would not take turns."""
+    task = App().task(lambda: None, name="t")
+    task.using(lock=("account", 7))
+    with pytest.raises(InvalidArgument, match="lock cannot be this object"):
+        task.using(lock=object())
+
+
 async def test_unique_key_is_compared_as_text(store):
     """Each kind of id names the same job as its text does, so stored keys stay valid."""
     task = App(store).task(lambda: None, name="t")

@@ -12,7 +12,7 @@ import pytest
 from cattrs import override
 from pydantic import AliasChoices, AliasPath, Field
 
-from alkstore_core import App, CodecError
+from alkstore_core import App, CodecError, WorkflowHeld, current_job, open_store
 from alkstore_core.tasks._definition.annotations import ValueCodec
 from alkstore_mem.testing import drain
 
@@ -90,7 +90,7 @@ def model(field, kind=int):
 def test_an_unknown_key_beside_a_missing_field_is_refused(kind, data):
     """The error names both fields, but not the value."""
     with pytest.raises(CodecError, match="stored 'amount', and would use its default for 'cents';"):
-        ValueCodec(kind).read_argument(data, "refund")
+        ValueCodec(kind).read(data, "refund")
 
 
 @pytest.mark.parametrize(
@@ -110,7 +110,7 @@ def test_an_unknown_key_beside_a_missing_field_is_refused(kind, data):
 )
 def test_other_changes_still_decode(kind, data):
     """A field was only added or only removed, has an alias, or is never stored."""
-    ValueCodec(kind).read_argument(data, "refund")
+    ValueCodec(kind).read(data, "refund")
 
 
 async def test_the_job_waits_for_code_that_knows_the_old_name(alk_store):
@@ -129,3 +129,38 @@ async def test_the_job_waits_for_code_that_knows_the_old_name(alk_store):
     assert (attempt.outcome, refunds) == ("retried", [])
     await drain(old, advance=True)
     assert refunds == [OldRefund(**OLD)]
+
+
+@pytest.mark.parametrize("source", ["step", "child", "signal", "message"])
+async def test_a_workflow_is_held_for_a_renamed_field(source):
+    """The deploy comes after the value was saved or sent."""
+    async with open_store("mem:") as store:
+
+        def deploy(kind):
+            app = App(store)
+
+            def load() -> kind:
+                return kind(1, 500)
+
+            child = app.task(name="load")(load)
+
+            @app.workflow(name="refund", keep_result=60)
+            async def refund() -> int | None:
+                job = current_job()
+                if source in {"step", "child"}:
+                    step = job.step("a", load) if source == "step" else job.call("a", child.bind())
+                    value = await step
+                await job.wait_for("go")
+                if source in {"signal", "message"}:
+                    value = await (job.wait_for if source == "signal" else job.receive)("in", kind)
+                return dataclasses.astuple(value)[1]
+
+            return app, refund
+
+        old, refund = deploy(OldRefund)
+        ref = await refund.enqueue()
+        await drain(old)
+        await (ref.signal if source == "signal" else ref.send)("in", OldRefund(1, 500))
+        await ref.signal("go")
+        with pytest.raises(WorkflowHeld, match="no field for the stored 'amount'"):
+            await drain(deploy(Refund)[0])

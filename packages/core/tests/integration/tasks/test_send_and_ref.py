@@ -146,7 +146,7 @@ class TestSend(OnEveryEngine):
         """`App.send` is called with a mistake, such as an unknown option or an empty task name. It
         raises an error that describes the mistake, and stores no job.
         """
-        with pytest.raises(TypeError, match=r"must be a dict .* not \[1\]"):
+        with pytest.raises(TypeError, match=r"must be a dict .* not list"):
             await sender.send("charge", [1])
         with pytest.raises(TypeError, match="argument 'amount'"):
             await sender.send("charge", {"amount": object()})

@@ -38,7 +38,7 @@ async def test_drain_stays_inside_the_tests_transaction(url):
     @app.task(keep_result=60)
     async def child() -> list[bool]:
         await current_job().progress(0.5)
-        return [await current_job().once(connection) for _ in range(2)]
+        return [await current_job().once(connection, name) for name in "ab"]
 
     @app.task(keep_result=60)
     def parent() -> str:
@@ -49,7 +49,7 @@ async def test_drain_stays_inside_the_tests_transaction(url):
             ref = await parent.enqueue()
             await assert_enqueued(parent, count=1)
             await drain(app)
-            assert [True, False] == await child.ref(await ref.result()).result()
+            assert [True, True] == await child.ref(await ref.result()).result()
         await connection.rollback()
         with app.use_store(store):
             assert "unknown" == (await ref.status()).state

@@ -184,19 +184,15 @@ class ValueCodec:
             raise CodecError(explain(data, kind, name, error, stored=True)) from None
 
     def read(self, data: Any, name: str = "value", description: Any = None, place: str = "") -> Any:
-        """Like `decode`, but warn of ignored fields, once for `place` or else for the owner."""
-        value = self.decode(data, name, description)
-        if ignored := self._ignored(data, value):
-            warn_of(ignored, place or self._owner)
-        return value
+        """Like `decode`, but also raise if a field seems to have been renamed.
 
-    def read_argument(self, data: Any, name: str) -> Any:
-        """Like `read`, but raise `CodecError` if a field seems to have been renamed."""
-        value = self.decode(data, name)
+        Warn of other ignored fields, once for `place` or else for the owner.
+        """
+        value = self.decode(data, name, description)
         if ignored := self._ignored(data, value):
             for each in ignored:
                 each.check_not_renamed()
-            warn_of(ignored, self._owner)
+            warn_of(ignored, place or self._owner)
         return value
 
     def _ignored(self, data: Any, value: Any) -> list[Ignored] | None:
