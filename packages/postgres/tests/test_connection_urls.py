@@ -304,6 +304,7 @@ async def test_no_password_in_errors(url):
         ("PGREQUIRESSL", "1", "rejected SSL upgrade"),
         ("PGSERVICE", "tls", "rejected SSL upgrade|parameter .service"),  # asyncpg 0.30 has none.
         ("PGSERVICE", "oauth", "cannot apply oauth_issuer in the service 'oauth'"),
+        ("PGSERVICE", "percent", "cannot parse the service file[^%]*% to |parameter .service"),
         ("PGSERVICE", "missing", "cannot read the service 'missing'"),
     ],
 )
@@ -311,7 +312,8 @@ async def test_protection_that_the_environment_demands_is_enforced(
     postgres_url, monkeypatch, tmp_path, variable, value, message
 ):
     """The server has no TLS, so the store refuses it, as it does for the same setting in a URL."""
-    (tmp_path / "services").write_text("[tls]\nsslmode=require\n[oauth]\noauth_issuer=x\n")
+    services = "[tls]\nsslmode=require\n[oauth]\noauth_issuer=x\n[percent]\npassword=a%b\n"
+    (tmp_path / "services").write_text(services)
     monkeypatch.setenv("PGSERVICEFILE", str(tmp_path / "services"))
     monkeypatch.setenv(variable, value)
     with pytest.raises(DatabaseError, match=message):

@@ -86,7 +86,7 @@ async def test_a_role_without_update_closes_a_small_gap(move, limited_url):
 
 
 async def test_a_role_that_cannot_repair_does_not_write(move, limited_url, postgres_url, sql):
-    """The store opens for `diagnose`. Every kind of write raises until the advice is followed."""
+    """The store opens for `diagnose`. Every kind of publish raises until the advice is followed."""
     await move(FAR)
     connection = await asyncpg.connect(postgres_url)
     await connection.execute(f"SET ROLE {limited_url.rpartition('=')[2]}")
@@ -103,6 +103,7 @@ async def test_a_role_that_cannot_repair_does_not_write(move, limited_url, postg
         ):
             with pytest.raises(DatabaseError, match="may not advance it") as caught:
                 await write()
+        assert await store.queue("mail").enqueue(2) == 2  # Its own sequence has been repaired.
         finding = (await store.diagnose())[0]
         assert ("postgres.sequence.behind", "error") == (finding.code, finding.severity)
         await sql.execute(str(caught.value).partition("as their owner: ")[2])

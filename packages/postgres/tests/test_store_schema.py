@@ -127,6 +127,17 @@ async def test_a_store_with_its_own_path_needs_a_schema(postgres_url, sql, query
         pass
 
 
+async def test_a_path_in_pgoptions_counts(postgres_url, monkeypatch):
+    """The application's connections get it from libpq. The URL takes precedence."""
+    monkeypatch.setenv("PGOPTIONS", "-c search_path=live")
+    with refused():
+        await PostgresStore(postgres_url).open()
+    async with PostgresStore(f"{postgres_url}?schema=public"):
+        monkeypatch.setenv("PGOPTIONS", r"-c search_path=$user,\ public")
+    async with PostgresStore(postgres_url):
+        pass
+
+
 async def test_a_schema_with_the_roles_name_counts(postgres_url, sql):
     """The default path starts with it, so deployments can be kept apart by their roles."""
     await sql.execute("CREATE SCHEMA AUTHORIZATION SESSION_USER")
@@ -188,3 +199,12 @@ async def test_a_shared_engines_path_counts_if_every_connection_gets_it(postgres
         async with PostgresStore(engine):
             pass
     await engine.dispose()
+    if source == "listener":  # The tables exist, so a producer could open on its connection.
+        async with PostgresStore(postgres_url):
+            app = App(PostgresStore(engine := create_async_engine(sqlalchemy_url(postgres_url))))
+        event.listen(engine.sync_engine, "connect", set_path)
+        async with engine.begin() as connection:
+            with refused():
+                await app.send("charge", tx=connection)
+        await app.close()
+        await engine.dispose()

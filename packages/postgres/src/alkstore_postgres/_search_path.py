@@ -7,6 +7,8 @@ tenant, and behind a pooler it may even be another client's.
 from __future__ import annotations
 
 import asyncio
+import os
+import re
 from typing import TYPE_CHECKING, Final
 
 from sqlalchemy import text
@@ -15,6 +17,7 @@ from alkstore_core.support.search_paths import own_schema, refuse_own_schema
 from alkstore_postgres._adapters.adapter import first_row
 from alkstore_postgres._connection.dedicated import connect_like
 from alkstore_postgres._connection.poolers import is_direct
+from alkstore_postgres._connection.url_security import inherited_settings
 from alkstore_postgres._connection.urls import for_asyncpg
 from alkstore_postgres._schema import database_errors
 
@@ -30,11 +33,18 @@ _CURRENT: Final = (
     "AND has_function_privilege(to_regprocedure('pg_catalog.pg_show_all_settings()'), 'EXECUTE')"
 )
 _INITIAL: Final = "SELECT reset_val FROM pg_catalog.pg_settings WHERE name = 'search_path'"
+_IN_OPTIONS: Final = re.compile(r"\bsearch_path=((?:\\.|\S)+)")
 
 
 def check_url_path(url: str, describe: str) -> None:
-    """Check the path in a URL's parameters, which an application's connection does not have."""
-    refuse_own_schema(describe, for_asyncpg(url)[1].query.get("search_path", ""))
+    """Check the path that libpq would take from a URL, its service or `PGOPTIONS`.
+
+    An application's connection may lack the first, and the store's own lacks the other two.
+    """
+    query = for_asyncpg(url)[1].query
+    options = (inherited_settings(query) | query).get("options", os.environ.get("PGOPTIONS", ""))
+    *_, path = "", *_IN_OPTIONS.findall(options)
+    refuse_own_schema(describe, query.get("search_path", path.replace("\\", "")))
 
 
 async def check_search_path(
@@ -55,13 +65,14 @@ async def check_search_path(
     refuse_own_schema(describe, path, user_schema)
 
 
-async def may_have_own_schema(adapter: Adapter) -> bool:
+async def may_have_own_schema(adapter: Adapter, *, is_shared: bool) -> bool:
     """Return whether an application's connection started with a schema of its own.
 
-    That may be a tenant's, so only the store's own connection can decide on a refusal.
+    That may be a tenant's, so only the store's own connection can decide on a refusal. With a
+    shared engine, whose listeners may have set it, the current path counts too.
     """
     path, user_schema, may_read = await first_row(adapter, _CURRENT) or ("", None, False)
-    if may_read:
+    if may_read and not (is_shared and own_schema(path, user_schema)):
         (path,) = await first_row(adapter, _INITIAL) or (path,)
     return own_schema(path, user_schema) is not None
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from django.apps import apps
 from django.core.management.base import CommandError
-from django.db import OperationalError, connections, router
+from django.db import connections, router
 
 from alkstore_core.django._settings import is_testing, store_schema
 from alkstore_core.errors import InvalidArgument
@@ -25,9 +25,11 @@ def check_search_path(alias: str) -> None:
     if router.routers or apps.is_installed("django_tenants"):
         return
     try:
-        refuse_own_schema(f"database {alias!r}", _path_on_connect(alias))
-    except OperationalError:
-        pass  # A worker must start while the database is down, and `doctor` reports that itself.
+        path = _path_on_connect(alias)
+    except Exception:  # noqa: BLE001 - a backend's token service can raise anything.
+        return  # A worker must start while the database is down, and `doctor` reports that itself.
+    try:
+        refuse_own_schema(f"database {alias!r}", path)
     except InvalidArgument as error:
         raise CommandError(str(error)) from None
 
@@ -35,6 +37,7 @@ def check_search_path(alias: str) -> None:
 def _path_on_connect(alias: str) -> str:
     """Return the path of a new connection, since the caller's may have been set for a tenant."""
     connection = connections[alias].copy()
+    connection.settings_dict["OPTIONS"].setdefault("connect_timeout", 5)
     try:
         with connection.cursor() as cursor:
             cursor.execute("SHOW search_path")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import configparser
 import contextlib
 import os
 import ssl
@@ -32,6 +33,11 @@ def explaining_errors(parameters: Parameters) -> Generator[None]:
     """Replace the errors that do not say what to change, or that may quote the password."""
     try:
         yield
+    except configparser.Error:  # Its message quotes the file.
+        raise InvalidArgument(
+            "asyncpg cannot parse the service file; move a password that contains % to ~/.pgpass, "
+            "or unset PGSERVICE if the service is meant for another program"
+        ) from None
     except (FileNotFoundError, PermissionError) as error:
         if problem := _file_problem(error, parameters.query):
             raise PermissionError(problem) from None

@@ -53,8 +53,8 @@ offsets, ids = sequence_of(events.c.offset), sequence_of(jobs.c.id)
 Database = tuple[str, int]
 """A database's name, and the time at which its server started."""
 
-_in_order: Final[set[tuple[str, Database]]] = set()
-"""The schemas whose sequences this process has found to be ahead of their tables."""
+_in_order: Final[set[tuple[str, Database, Table]]] = set()
+"""The sequences that this process has found to be ahead of their tables, with their schemas."""
 
 _name = func.to_regclass(bindparam("name", type_=Text))
 _highest = bindparam("highest", type_=BigInteger)
@@ -107,7 +107,7 @@ _SEQUENCES: Final = {
 
 
 class SequenceGuard:
-    """Repairs a schema's sequences before one connection's first INSERT, once for each server.
+    """Repairs a sequence before one connection's first INSERT that uses it, once for each server.
 
     A connection does not outlive its server, so a new server always brings new guards.
     """
@@ -115,35 +115,37 @@ class SequenceGuard:
     def __init__(self, schema: str) -> None:
         self._schema = schema
         self.database: Database | None = None
-        self.has_passed = False
+        self.passed: set[Table] = set()
 
-    def check(self) -> Op[None]:
-        """Repair the sequences, unless this process has already checked them on this server."""
+    def check(self, sequences: frozenset[Table]) -> Op[None]:
+        """Repair the sequences that this process has yet to check on this server.
+
+        Raises:
+            DatabaseError: A sequence is behind, and this role cannot advance it.
+
+        """
         if self.database is None:
             self.database = yield from _read_database()
-        if (self._schema, self.database) not in _in_order:
-            yield from repair_sequences(self._schema)
-        self.has_passed = True
+        for sequence in (each for each in _SEQUENCES if each in sequences):
+            if (key := (self._schema, self.database, sequence)) not in _in_order:
+                yield from _advance(self._schema, sequence)
+                _in_order.add(key)
+            self.passed.add(sequence)
 
 
 @cache
-def inserts(statement: Any) -> bool:
-    """Return whether a statement contains an INSERT."""
-    return any(isinstance(part, Insert) for part in parts_of(statement))
+def sequences_of(statement: Any) -> frozenset[Table]:
+    """Return the sequences of the tables into which a statement inserts."""
+    names = {part.table.name for part in parts_of(statement) if isinstance(part, Insert)}
+    return frozenset(each for each, (tables, *_) in _SEQUENCES.items() if tables[0].name in names)
 
 
 def repair_sequences(schema: str) -> Op[None]:
-    """Advance each sequence past the numbers in use, if this role can read those.
-
-    Raises:
-        DatabaseError: A sequence is behind, and this role cannot advance it.
-
-    """
-    key = schema, (yield from _read_database())
-    _in_order.discard(key)
-    for sequence in _SEQUENCES:
-        yield from _advance(schema, sequence)
-    _in_order.add(key)
+    """Check both sequences afresh, as `SequenceGuard.check` does."""
+    guard = SequenceGuard(schema)
+    guard.database = database = yield from _read_database()
+    _in_order.difference_update((schema, database, each) for each in _SEQUENCES)
+    yield from guard.check(frozenset(_SEQUENCES))
 
 
 def repair_advice(schema: str, sequence: Table, value: int) -> str:

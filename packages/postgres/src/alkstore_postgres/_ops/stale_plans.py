@@ -30,7 +30,7 @@ from sqlalchemy import (
 
 from alkstore_core.sql.expressions import ZERO
 from alkstore_postgres._ops.expressions import parts_of
-from alkstore_postgres._ops.sequence_repair import SequenceGuard, inserts
+from alkstore_postgres._ops.sequence_repair import SequenceGuard, sequences_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -95,9 +95,9 @@ class PlanMonitor:
         try:
             statement, given = next(steps)
             while True:
-                if not self.sequences.has_passed and inserts(statement):
+                if not (used := sequences_of(statement)) <= self.sequences.passed:
                     self.is_checking = True
-                    yield from self.sequences.check()
+                    yield from self.sequences.check(used)
                     self.is_checking = False
                 timing = self._timings[statement]
                 # Check before the statement runs. If a check failed afterwards, the caller would
