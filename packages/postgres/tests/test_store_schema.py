@@ -132,7 +132,7 @@ async def test_a_path_in_pgoptions_counts(postgres_url, monkeypatch):
     monkeypatch.setenv("PGOPTIONS", "-c search_path=live")
     with refused():
         await PostgresStore(postgres_url).open()
-    async with PostgresStore(f"{postgres_url}?schema=public"):
+    async with PostgresStore(f"{postgres_url}?options=-csearch_path%3Dpublic"):
         monkeypatch.setenv("PGOPTIONS", r"-c search_path=$user,\ public")
     async with PostgresStore(postgres_url):
         pass
