@@ -33,7 +33,7 @@ _CURRENT: Final = (
     "AND has_function_privilege(to_regprocedure('pg_catalog.pg_show_all_settings()'), 'EXECUTE')"
 )
 _INITIAL: Final = "SELECT reset_val FROM pg_catalog.pg_settings WHERE name = 'search_path'"
-_IN_OPTIONS: Final = re.compile(r"\bsearch_path=((?:\\.|\S)+)")
+_IN_OPTIONS: Final = re.compile(r"\bsearch[_-]path=((?:\\.|\S)+)")
 
 
 def check_url_path(url: str, describe: str) -> None:

@@ -23,12 +23,14 @@ def guard_commit(tx: Any, problem: str) -> Guard | None:
 
     Return `None` if that is not possible.
     """
-    if (own := getattr(tx, "_guard_commit", None)) is not None:  # A transaction handle.
-        return own(problem)  # type: ignore[no-any-return]
+    # Ask for the real class, because a mock has every attribute and can have any `__class__`.
+    if hasattr(type(tx), "_guard_commit"):  # A transaction handle.
+        return tx._guard_commit(problem)  # type: ignore[no-any-return]  # noqa: SLF001
     if "sqlalchemy" in sys.modules and (target := _sqlalchemy_target(tx)) is not None:
         return _guard_sqlalchemy(target, problem)
     if getattr(tx, "in_atomic_block", False) is True:
-        return _guard_django(tx, problem)
+        # `django.db.connection` stands for each thread's own connection.
+        return _DjangoGuard(tx.rollback.__self__, problem).remove
     return None
 
 
@@ -38,13 +40,13 @@ def _sqlalchemy_target(tx: Any) -> Any:
     from sqlalchemy.ext import asyncio  # noqa: PLC0415
     from sqlalchemy.orm import Session, scoped_session  # noqa: PLC0415
 
-    if isinstance(tx, scoped_session | asyncio.async_scoped_session):
+    if issubclass(type(tx), scoped_session | asyncio.async_scoped_session):
         tx = tx()
-    if isinstance(tx, asyncio.AsyncSession):
+    if issubclass(type(tx), asyncio.AsyncSession):
         return tx.sync_session
-    if isinstance(tx, asyncio.AsyncConnection):
+    if issubclass(type(tx), asyncio.AsyncConnection):
         return tx.sync_connection
-    return tx if isinstance(tx, Session | Connection) else None
+    return tx if issubclass(type(tx), Session | Connection) else None
 
 
 class Unstarted:
@@ -79,9 +81,11 @@ def _guard_sqlalchemy(target: Any, problem: str) -> Guard:
         writes = _of_sqlalchemy[target] = Unstarted()
         if isinstance(target, Connection):
             event.listen(target, "commit", _connection_commits)
-            event.listen(target, "rollback", writes.clear)
+            for name in ("rollback", "rollback_twophase", "commit_twophase"):
+                event.listen(target, name, writes.clear)
         else:
-            _listen_to_sessions()
+            event.listen(target, "before_commit", _session_commits)
+            event.listen(target, "after_transaction_end", _session_ends)
     return writes.add(problem)
 
 
@@ -95,45 +99,42 @@ def _connection_commits(connection: Any) -> None:
         raise
 
 
-@functools.cache
-def _listen_to_sessions() -> None:
-    from sqlalchemy import event  # noqa: PLC0415
-    from sqlalchemy.orm import Session  # noqa: PLC0415
-
-    def commits(session: Session) -> None:
-        if session in _of_sqlalchemy and not session.in_nested_transaction():
-            _of_sqlalchemy[session].check()
-
-    def ends(session: Session, transaction: Any) -> None:
-        if transaction.parent is None:
-            _of_sqlalchemy.pop(session, None)
-
-    event.listen(Session, "before_commit", commits)
-    event.listen(Session, "after_transaction_end", ends)
+def _session_commits(session: Any) -> None:
+    if not session.in_nested_transaction():
+        _of_sqlalchemy[session].check()
 
 
-class _DjangoHook(Unstarted):
-    """A commit hook that does nothing. Django discards it if it rolls back the write's block."""
+def _session_ends(session: Any, transaction: Any) -> None:
+    if transaction.parent is None:
+        _of_sqlalchemy[session].clear()
+
+
+class _DjangoGuard:
+    """Stands in for a connection's `commit`, because Django has no hook that precedes it."""
+
+    def __init__(self, connection: Any, problem: str) -> None:
+        self._connection, self._problem = connection, problem
+        self._replaced = vars(connection).get("commit")
+        connection.commit = self
+        # Django discards a commit hook if it rolls back the block of the write.
+        connection.on_commit(functools.partial(int))
+        self._hook = connection.run_on_commit[-1]
 
     def __call__(self) -> None:
-        pass
+        if self.remove():
+            self._connection.rollback()
+            raise not_committed(self._problem)
+        self._connection.commit()
 
-
-def _guard_django(proxy: Any, problem: str) -> Guard:
-    connection = proxy.rollback.__self__  # `django.db.connection` stands for each thread's own.
-    connection.on_commit(hook := _DjangoHook())
-    connection.commit = functools.partial(_commit_django, connection)
-    return hook.add(problem)
-
-
-def _commit_django(connection: Any) -> None:
-    """Stand in for the connection's next commit, because Django has no hook that precedes it."""
-    del connection.commit
-    try:
-        for _, hook, _ in connection.run_on_commit:
-            if isinstance(hook, _DjangoHook):
-                hook.check()
-    except DatabaseError:
-        connection.rollback()
-        raise
-    connection.commit()
+    def remove(self) -> bool:
+        """Leave the connection as it was. Return whether the write's block was still to commit."""
+        connection = self._connection
+        if connection.commit is self:  # Otherwise a later guard removes this one when it commits.
+            del connection.commit
+            if self._replaced is not None:
+                connection.commit = self._replaced
+        try:
+            connection.run_on_commit.remove(self._hook)
+        except ValueError:
+            return False
+        return True

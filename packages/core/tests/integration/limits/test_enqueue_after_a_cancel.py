@@ -80,6 +80,27 @@ class TestEnqueueAfterCancel(OnEveryEngine):
         assert (ran, (await old.status()).state) == (["pdf"], "cancelled")
         assert not (await store.queue("export").stats()).dead
 
+    async def test_a_third_job_waits_for_the_first_if_the_second_was_only_claimed(self, app, store):
+        """The second job loses the key as well, and is gone while the first still runs."""
+        export, queue = app.task(name="export")(lambda: None), store.queue("export")
+        claims = []
+        for _ in range(2):
+            ref = await export.using(unique_key=7).enqueue()
+            claims.append(await queue.claim_one("other"))
+            assert await ref.cancel()
+        third = await export.using(unique_key=7).enqueue()
+        await claims[1].ack()
+        assert not await drain(app)
+        assert (await third.status()).state == "pending"
+
+    async def test_replace_never_changes_a_cancelled_job(self, app, store):
+        """It enqueues a new job under a second key, and leaves the first key where it is."""
+        export = app.task(name="export")(lambda: None)
+        old = await export.using(unique_key=7).enqueue()
+        await ask_to_stop(store, old)
+        assert await export.using(unique_key=7, replace=True).enqueue() != old
+        assert await export.find(7) == old
+
     @pytest.mark.parametrize("enqueued", ["before", "after"])
     async def test_a_cancelled_workflow_continues_meanwhile(self, app, store, enqueued):
         """Its successor gets the key, before or after the new call, but never starts."""

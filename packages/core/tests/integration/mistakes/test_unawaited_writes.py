@@ -130,17 +130,46 @@ async def test_frameworks_commit_nothing(kind, request, path, monkeypatch):
 
 
 async def test_a_savepoint_may_commit_before_a_later_write_starts(sqlite_store, path):
-    """Only the outermost commit needs every call to have started."""
+    """Only the outermost commit needs every call to have started, and it still checks."""
     task = App(sqlite_store).task(name="t")(lambda: None)
     async with (
         connect("prepared-aiosqlite", path) as client,
         AsyncSession(client.subject.engine) as session,
-        session.begin(),
     ):
         for call in [task.using(tx=session).enqueue() for _ in range(2)]:
             async with session.begin_nested():
                 await call
+        await session.commit()
+        task.using(tx=session).enqueue()
+        await (await session.begin_nested()).commit()
+        with refused():
+            await session.commit()
     assert len(await sqlite_store.queue("t").jobs()) == 2
+
+
+async def test_django_keeps_no_trace_of_a_write_that_starts(sqlite_store, path, monkeypatch):
+    """A test may count the commit hooks, or have patched `commit`."""
+    monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
+    task = App(sqlite_store).task(name="t")(lambda: None)
+    async with connect("django-sqlite3", path) as client:
+        connection = client.subject.rollback.__self__
+        with mock.patch.object(connection, "commit", wraps=connection.commit) as commit:
+            async with client.transaction():
+                for call in [task.using(tx=connection).enqueue() for _ in range(2)]:
+                    await call
+                assert not connection.run_on_commit
+            assert (connection.commit, commit.call_count) == (commit, 1)
+
+
+async def test_a_mock_can_be_the_transaction_of_a_direct_call():
+    """Unit tests do that."""
+
+    @App().task
+    async def credit(tx):
+        return await current_job().once(tx)
+
+    assert await credit(mock.AsyncMock())
+    assert await credit(mock.AsyncMock(spec=AsyncSession))
 
 
 async def test_a_bare_driver_is_logged(sqlite_store, path, logged):
@@ -194,6 +223,25 @@ class TestJobs(OnMemory):
                 await until(is_retried)
         await settle(app)
         assert len(tries) == 2
+
+    async def test_a_middleware_may_call_the_task_again(self, store):
+        """Only the call that has dropped the write fails."""
+        slips = [store.queue("other").enqueue]
+
+        async def twice(_, call_next):
+            with pytest.raises(RuntimeError, match="never awaited"):
+                await call_next()
+            await call_next()
+
+        app = App(store, middlewares=[twice])
+
+        @app.task
+        async def forgetful():
+            while slips:
+                slips.pop()(1)
+
+        await forgetful.enqueue()
+        assert not await settle(app)
 
     async def test_a_cancelled_write_is_no_mistake(self, app):
         """The job has chosen to do without it, before it could start."""

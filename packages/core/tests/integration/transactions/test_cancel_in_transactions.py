@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import sqlite3
 
 import pytest
 from join_clients import connect, done
@@ -135,6 +136,26 @@ async def test_joined_transactions(kind, request, path):
         assert [(await each.status()).state for each in (first, second)] == ["cancelled"] * 2
 
 
+async def test_a_joined_store_needs_no_tx(sqlite_store, path):
+    """As in Django, its cancel is a part of the transaction anyway."""
+    task = (app := App(sqlite_store)).task(name="t")(lambda: None)
+    await task.using(unique_key=7).enqueue()
+    async with connect("raw-aiosqlite", path) as client, client.transaction():
+        with app.use_store(sqlite_store.join(client.subject)):
+            assert await (await task.using(tx=client.subject).find(7)).cancel()
+
+
+async def test_sqlite_takes_the_write_lock_before_it_reads(sqlite_store, path):
+    """Otherwise another commit in between would make the cancel fail with "database is locked"."""
+    app = App(sqlite_store)
+    async with connect("raw-aiosqlite", path) as client, client.transaction():
+        await client.execute("BEGIN")
+        assert not await app.ref("0" * 32).cancel(tx=client.subject)
+        other = sqlite3.connect(path, timeout=0)
+        with contextlib.closing(other), pytest.raises(sqlite3.OperationalError, match="locked"):
+            other.execute("BEGIN IMMEDIATE")
+
+
 @pytest.mark.parametrize("whole_chain", [False, True])
 async def test_an_old_snapshot_misses_no_job(postgres_store, postgres_url, whole_chain):
     """A newer job is cancelled by a worker. One that has changed is a serialization failure."""
@@ -150,6 +171,9 @@ async def test_an_old_snapshot_misses_no_job(postgres_store, postgres_url, whole
     with engine.begin() as tx:
         tx.execute(text("SELECT 1"))
         newer = await task.enqueue()
+        if not whole_chain:
+            with pytest.raises(InvalidArgument, match="belongs to task"):
+                await cancel(app.task(name="other")(lambda: None).ref(newer.id), tx)
         assert await cancel(newer, tx)
         assert not await cancel(app.ref("0" * 32), tx)
     with engine.connect() as tx:
@@ -157,6 +181,13 @@ async def test_an_old_snapshot_misses_no_job(postgres_store, postgres_url, whole
         await changed.cancel()
         with pytest.raises(DatabaseError, match="serializ"):
             await cancel(changed, tx)
+    dead = await task.using(delay=None).enqueue()
+    await (await (queue := postgres_store.queue("t")).claim_one("other")).fail("broken")
+    with engine.connect() as tx:
+        tx.execute(text("SELECT 1"))
+        await queue.redrive((await queue.dead_jobs())[0].id)
+        with pytest.raises(DatabaseError, match="serializ"):
+            await cancel(dead, tx)
     engine.dispose()
     async with running(app):
         await reaches(newer, state="cancelled")

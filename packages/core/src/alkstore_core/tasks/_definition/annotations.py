@@ -183,14 +183,23 @@ class ValueCodec:
         except CodecError as error:
             raise CodecError(explain(data, kind, name, error, stored=True)) from None
 
-    def read(self, data: Any, name: str = "value", description: Any = None, place: str = "") -> Any:
+    def read(
+        self,
+        data: Any,
+        name: str = "value",
+        description: Any = None,
+        place: str = "",
+        *,
+        is_foreign: bool = False,
+    ) -> Any:
         """Like `decode`, but also raise if a field seems to have been renamed.
 
-        Warn of other ignored fields, once for `place` or else for the owner.
+        Warn of other ignored fields, once for `place` or else for the owner. Only warn if the data
+        `is_foreign`, such as a webhook's body, of which a class may describe just a part.
         """
         value = self.decode(data, name, description)
         if ignored := self._ignored(data, value):
-            for each in ignored:
+            for each in () if is_foreign else ignored:
                 each.check_not_renamed()
             warn_of(ignored, place or self._owner)
         return value
@@ -205,9 +214,11 @@ class ValueCodec:
         except Exception:  # noqa: BLE001 - a class that cannot be inspected must not fail a job.
             return None
 
-    def decode_checkpoint(self, data: Any, description: Any = None, place: str = "") -> Any:
+    def decode_checkpoint(
+        self, data: Any, description: Any = None, place: str = "", *, is_foreign: bool = False
+    ) -> Any:
         """Like `read`, but give sets the same order in every run of a workflow."""
-        value = self.read(data, "value", description, place)
+        value = self.read(data, "value", description, place, is_foreign=is_foreign)
         return with_stable_sets(value) if self.has_sets else value
 
     def inside(self, container: Callable[[Any], Any]) -> ValueCodec:
