@@ -154,7 +154,7 @@ def main():
     call_command("alkstore", "worker", "--log-level=error")
     for kind in KINDS:
         _, states, backends, others = zip(*(each for each in seen if each[0] == kind), strict=True)
-        hooked = ("en-us", "America/Chicago") if "event" in kind else ("de", "Asia/Tokyo")
+        hooked = ("en-us", "UTC") if "event" in kind else ("de", "Asia/Tokyo")
         assert {(*hooked, None, "/", None, None)} == set(states), (kind, set(states))
         assert len(set(backends)) < JOBS, kind
         assert len(set(others)) < JOBS, kind
