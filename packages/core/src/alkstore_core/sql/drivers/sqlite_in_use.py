@@ -50,7 +50,9 @@ class InUse:
 
     def __init__(self, path: str) -> None:
         path = os.path.realpath(path)
-        self.files = {file: span for end, span in _IN_USE.items() if (file := _file(path + end))}
+        self.files: dict[_File, _Range] = {
+            file: span for end, span in _IN_USE.items() if (file := _file(path + end))
+        }
         with _mutex:
             _marks.add(self)
             _set_locks(self.files, held=True)

@@ -26,7 +26,10 @@ class DeadJob:
     __module__ = released_in("_tasks.hooks", __name__)
 
     task: str
-    """The name of the dead job's task. For a handler, the queue's name or `outbox:NAME`."""
+    """The name of the dead job's task.
+
+    For a handler, it is the queue's name or `outbox:NAME`.
+    """
     id: str
     """The dead job's `TaskRef.id`. For a handler, the job's number."""
     arguments: dict[str, Any]
