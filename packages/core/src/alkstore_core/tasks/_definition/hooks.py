@@ -11,6 +11,7 @@ from attrs import frozen
 from alkstore_core.support.released_names import released_in
 
 if TYPE_CHECKING:
+    from alkstore_core._attempts.decision import Backoff
     from alkstore_core.tasks._running.around import Around
     from alkstore_core.values import Job
 
@@ -147,6 +148,21 @@ def retry_predicate(retry_on: Any) -> Callable[[BaseException], object] | None:
             f"not {retry_on!r}"
         )
     return lambda error: isinstance(error, kinds)
+
+
+def checked_backoff(backoff: Backoff) -> Backoff:
+    """Return a `backoff` function, or raise `TypeError` if a worker could not call it."""
+    try:
+        inspect.signature(backoff, follow_wrapped=False).bind(None, None)
+        fits = not _is_lazy(backoff)
+    except (TypeError, ValueError):
+        fits = False
+    if not fits:
+        raise TypeError(
+            "backoff must be a duration, or a plain function that takes the exception and the "
+            f"number of the attempt, not {backoff!r}"
+        )
+    return backoff
 
 
 def _is_lazy(function: object) -> bool:
