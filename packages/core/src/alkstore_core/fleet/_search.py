@@ -117,7 +117,8 @@ class Search:
     """One pass over the jobs that match a filter. It holds no snapshot between its steps.
 
     With `picks`, it examines only those jobs, and has no cursor or timeout. `brief` then leaves
-    their large payloads empty.
+    their large payloads empty. `needles` are further `Scan.needles`, for a caller that goes on to
+    filter the matches.
     """
 
     def __init__(
@@ -129,8 +130,9 @@ class Search:
         *,
         with_kept: bool = True,
         brief: bool = False,
+        needles: Sequence[str] = (),
     ) -> None:
-        self._brief = brief
+        self._brief, self._needles = brief, needles
         if timeout is not None and not (type(timeout) in {int, float} and timeout >= 0):
             raise InvalidArgument(f"timeout must be seconds or None, not {quoted(timeout)}")
         self._records, self._wanted, self._timeout = records, wanted, timeout
@@ -190,7 +192,7 @@ class Search:
             queue=wanted.queue,
             since=math.floor(matcher.since),
             until=math.ceil(matcher.until),
-            needles=matcher.needles(),
+            needles=[*self._needles, *matcher.needles()],
             span=FIRST_SPAN,
             limit=limit,
         )

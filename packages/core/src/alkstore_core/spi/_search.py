@@ -51,6 +51,8 @@ class Scan(NamedTuple):
     Compare them with the stored text in lower case, without its spaces and double quotes, and with
     a comma in place of each closing brace and full stop. An engine may omit a job in which a needle
     occurs only by joining two words, as `blueteam` does in `Blue Team`.
+
+    If a needle starts with `alkstore-`, they may also occur in a finished job's `details`.
     """
     span: int
     """About how many rows to examine."""
