@@ -187,7 +187,8 @@ def check_decodable(annotation: Any) -> None:
     except Exception as error:
         raise TypeError(
             f"cannot decode a payload as {name_of(annotation)}: {error}; use JSON types, UUID, "
-            "Decimal, dates, enums, dataclasses, attrs classes or pydantic models"
+            "Decimal, dates, enums, dataclasses, attrs classes or pydantic models, or add the "
+            "class with register_type"
         ) from error
 
 

@@ -12,7 +12,6 @@ from typing import (
     TYPE_CHECKING,
     Any,
     Literal,
-    NoReturn,
     TypeVar,
     get_args,
     get_origin,
@@ -40,6 +39,7 @@ from alkstore_core._codec.fields import (
 from alkstore_core._codec.hints import quoted_types, written_types
 from alkstore_core._codec.keys import decode_key, split_key_type
 from alkstore_core._codec.models import decode_model
+from alkstore_core._codec.registered import hooks_of
 from alkstore_core._codec.text import FORMATS
 from alkstore_core._codec.unions import union_decoder
 from alkstore_core.errors import CodecError
@@ -134,6 +134,8 @@ def _guard(target: Any) -> Callable[[Any, Any], Any]:
         inner = _with_resolved_fields(target, quoted)
     else:
         inner = _original_hook(target)
+    if inner is _registered:  # A sequence of the application's may have any form.
+        return inner
 
     def hook(value: Any, _: Any) -> Any:
         if type(value) not in wanted:
@@ -290,11 +292,43 @@ def _with_converters(target: Any) -> Callable[[Any, Any], Any]:
     return make_dict_structure_fn(target, decoder, **overrides)
 
 
-def _unsupported(target: Any) -> NoReturn:
+def is_registered(kind: type) -> bool:
+    """Return whether `register_type` decides how the values of a class are stored.
+
+    A supported class keeps its form even if it has a registered base.
+    """
+    if hooks_of(kind) is None or _has_parts(kind):
+        return False
+    return decoder.get_structure_hook(kind) is _registered
+
+
+def lacks_support(kind: type) -> bool:
+    """Return whether a class is neither supported nor registered, whatever its fields are."""
+    if _has_parts(kind):  # Building its hook now could miss a class that is defined later.
+        return False
+    try:
+        decoder.get_structure_hook(kind)
+    except StructureHandlerNotFoundError:
+        return True
+    return False
+
+
+def _has_parts(kind: type) -> bool:
+    return has_fields(kind) or issubclass(kind, tuple | dict)
+
+
+def _registered(value: Any, target: Any) -> Any:
+    hooks: Any = hooks_of(kind := class_of(target))
+    return hooks.structure(value, kind)
+
+
+def _fallback(target: Any) -> Callable[[Any, Any], Any]:
+    if hooks_of(class_of(target)) is not None:
+        return _registered
     raise StructureHandlerNotFoundError(f"{name_of(target)} is not a supported type", target)
 
 
-decoder = make_converter(structure_fallback_factory=_unsupported)
+decoder = make_converter(structure_fallback_factory=_fallback)
 decoder.register_structure_hook(str, _exactly(str))
 decoder.register_structure_hook(int, _exactly(int))
 decoder.register_structure_hook(bool, _exactly(bool))

@@ -6,6 +6,7 @@ import math
 from typing import Any, Literal, TypeVar
 
 from alkstore_core._codec.accelerated import PLAIN_FLOATS
+from alkstore_core._codec.decoding import is_registered, lacks_support
 from alkstore_core._codec.structuring import MAX_DEPTH, has_fields, unstructure
 from alkstore_core.errors import CodecError
 
@@ -92,13 +93,12 @@ def _plain_container(value: Any, path: Path, above: frozenset[int]) -> Any:
     if isinstance(value, dict):
         pairs = value if type(value) is dict else _equal(dict(value), value, path)
         return {_key(key, path): _plain(item, (*path, key), above) for key, item in pairs.items()}
-    if has_fields(type(value)):
+    if has_fields(kind := type(value)) or is_registered(kind):
         return _plain(unstructure(value), path, above)
-    raise _refusal(
-        path,
-        f"a value of type {type(value).__name__}",
-        "convert it first, or declare its type in a dataclass or model",
-    )
+    remedy = "declare its type in a dataclass or model"
+    if lacks_support(kind):
+        remedy = "add its class with register_type"
+    raise _refusal(path, f"a value of type {kind.__name__}", f"convert it first, or {remedy}")
 
 
 def _key(key: object, path: Path) -> str:

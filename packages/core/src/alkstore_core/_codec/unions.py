@@ -26,6 +26,7 @@ from alkstore_core._codec.fields import (
     pydantic_fields,
 )
 from alkstore_core._codec.keys import split_key_type
+from alkstore_core._codec.registered import hooks_of
 from alkstore_core.errors import CodecError
 
 if TYPE_CHECKING:
@@ -147,7 +148,8 @@ def _distance(value: dict[str, Any], kind: Any) -> tuple[int, int] | None:
     """
     fields = fields_of(kind)
     if fields is None:
-        return (0, sys.maxsize) if kind is object or issubclass(kind, Mapping) else None
+        takes_any = kind is object or issubclass(kind, Mapping) or hooks_of(kind) is not None
+        return (0, sys.maxsize) if takes_any else None
     names = {field.name for field in fields}
     if _has_aliases(kind):
         names.update(field.alias for field in pydantic_fields(kind).values())

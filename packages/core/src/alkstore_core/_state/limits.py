@@ -86,7 +86,7 @@ class Rate(NamedTuple):
 
 
 class Limits(NamedTuple):
-    """The limits of a task or a group, and the key of their record."""
+    """The limits of a task, of several tasks or of a group, and the key of their record."""
 
     name: str
     key: str
@@ -96,9 +96,9 @@ class Limits(NamedTuple):
     """Whether to delete the record once all its job starts are older than the rate's period."""
 
 
-def task_key(task: str) -> str:
-    """Return the key of the record of a task's limits."""
-    return LIMIT_PREFIX + segment(task)
+def task_key(task: str, shared: str | None = None) -> str:
+    """Return the key of the record of a task's limits, given its `shared_limit` if it has one."""
+    return LIMIT_PREFIX + (segment(task) if shared is None else f"{segment(shared)}/shared")
 
 
 def next_start(stored: StoredRecord | None, rate: Rate) -> int | None:
@@ -126,7 +126,7 @@ def parse_rate(text: object, option: str = "rate_limit") -> Rate | None:
 
 
 class Limiter:
-    """Admits the claimed jobs of one task or group. Call `started` for each admitted job.
+    """Admits the claimed jobs that one `Limits` covers. Call `started` for each admitted job.
 
     Args:
         records: The worker's store.

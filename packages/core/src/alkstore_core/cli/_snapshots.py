@@ -13,6 +13,7 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._checks.attention import needs_attention
 from alkstore_core.fleet._checks.scope import parts_of
+from alkstore_core.fleet._startable import count_startable
 from alkstore_core.overview import Overview, overview
 
 if TYPE_CHECKING:
@@ -35,6 +36,14 @@ class Snapshot:
     holds: Mapping[str, int] = field(factory=dict)
     """The number of held jobs in each stored queue that has any."""
     has_tasks: bool = False
+    startable_jobs: Mapping[tuple[str, str], int] = field(factory=dict)
+    """The number of jobs that a new worker could start, by stored queue and kind."""
+
+    def startable(self, queue: QueueOverview) -> int:
+        """Return how many of a queue's jobs a new worker could start now."""
+        # A named queue without parts has no jobs, even if a task has the same name.
+        parts = queue.parts or ((queue,) if queue.stats.ready or queue.stats.lapsed else ())
+        return sum(self.startable_jobs.get((part.name, part.kind), 0) for part in parts)
 
     def held(self, queue: QueueOverview) -> int:
         """Return how many of the jobs in `queue.stats.delayed` are held."""
@@ -63,11 +72,13 @@ async def take_snapshot(
     """
     began = time.monotonic()
     seen = await overview(store, idle_tasks=idle_tasks)
+    startable = await count_startable(OptionalRecords(store), seen.queues)
     if counts_only:
         delayed = [part.name for part in parts_of(seen) if part.stats.delayed]
         held = await list_held(OptionalRecords(store), delayed)
         holds = {name: len(jobs) for name, jobs in held.items()}
-        return Snapshot(seen=seen, began_at=began, took=time.monotonic() - began, holds=holds)
+        took = time.monotonic() - began
+        return Snapshot(seen=seen, began_at=began, took=took, holds=holds, startable_jobs=startable)
     problems = tuple(await needs_attention(store, seen))
     declared = (await TaskNames.read(store)).defaults
     return Snapshot(
@@ -77,6 +88,7 @@ async def take_snapshot(
         problems=problems,
         holds={each.subject.name: each.count for each in problems if each.code == "queue.held"},
         has_tasks=bool(declared) or any(each.subject.task for each in problems),
+        startable_jobs=startable,
     )
 
 

@@ -223,3 +223,12 @@ def test_management_command_runs_a_worker(run):
     assert "shop.tasks.write" in run(
         "shop.scenario", "--concurrency=1", "--settings", "shop.settings"
     )
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("run", ["sqlite"], indirect=True)
+def test_task_defaults(run):
+    """`TASK_DEFAULTS` applies to the App's tasks and not to `django.tasks`, and its `backoff` may
+    be a dotted path. A backend's `backoff` function is asked once, and decides the result too.
+    """
+    run("shop.defaults")

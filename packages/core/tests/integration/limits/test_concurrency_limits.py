@@ -190,7 +190,7 @@ async def test_copy_of_a_sent_job_counts_towards_global_concurrency(store, monke
             while len(runs) < 2:  # noqa: ASYNC110
                 await asyncio.sleep(0.001)
             committed(admissions[0], Committed(runs, runs))
-            (limiter,) = admissions[0].limiters.values()
+            (limiter,) = (each.limiter for each in admissions[0].limits.values())
             admitted.append(await limiter.admit(await claimed(store, 2)))
             stop.stop()
 

@@ -211,6 +211,14 @@ class AppDrain:
     def _new_context(self) -> Context:
         return copy_context()
 
+    async def _enter_lifespan(self, stack: contextlib.AsyncExitStack, store: Store) -> None:
+        """Enter the App's lifespan, or else join the one that the test is keeping open."""
+        if opened := self._app._open_lifespans:
+            for variable, value in opened[-1].items():
+                variable.set(value)
+        elif self._app._lifespan is not None:
+            await stack.enter_async_context(self._app._lifespan(store))
+
     async def _serve(self, store: Store, spawn: Any) -> Report:
         app, threads, waits = self._app, Threads("alkstore-drain"), Waits()
         self._clocks[self._source] = store._runtime.engine.clock
@@ -258,7 +266,7 @@ class AppDrain:
 
                 await fire_due(clock._start)
                 draining.periodic = lambda: fire_due(clock.now())
-            if app._lifespan is not None and self._outer is None:
-                await stack.enter_async_context(app._lifespan(original))
+            if self._outer is None:
+                await self._enter_lifespan(stack, original)
             self._context = copy_context()
             return await (draining.run() if store is not original else waits.drain(draining))

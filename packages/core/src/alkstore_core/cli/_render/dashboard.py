@@ -108,6 +108,8 @@ def _queues(
         names.insert(names.index("delayed") + 1, "held")
     if has_retrying := any(queue.retrying for queue in queues):
         names.insert(names.index("delayed") + 1, "retrying")
+    if is_limited := any(snapshot.startable(q) < q.stats.ready + q.stats.lapsed for q in queues):
+        names.insert(names.index("ready") + 1, "startable")
     columns += [Column(name, right=True) for name in names]
     if rates is not None:
         columns += [Column("backlog/s", right=True), Column("dead/s", right=True)]
@@ -118,6 +120,7 @@ def _queues(
         row = [
             _name(queue.name).append(_pause(queue), "yellow"),
             count(stats.ready, "green"),
+            *([count(snapshot.startable(queue))] if is_limited else []),
             count(max(stats.delayed - held - queue.retrying, 0)),
             *([retrying(queue)] if has_retrying else []),
             *([count(held, "yellow").append(more)] if has_held else []),

@@ -65,6 +65,7 @@ def status_fields(snapshot: Snapshot, rates: Rates | None) -> dict[str, Any]:
     return {
         "at": seen.at,
         "seconds": None if rates is None else round(rates.seconds, 3),
+        "startable": sum(snapshot.startable_jobs.values()),
         "queues": [_queue_fields(snapshot, queue, rates) for queue in seen.queues],
         "named_queues": [
             _queue_fields(snapshot, queue, rates and rates.named()) for queue in seen.named_queues
@@ -79,6 +80,7 @@ def _queue_fields(snapshot: Snapshot, queue: QueueOverview, rates: Rates | None)
     fields = {"name": queue.name, "kind": queue.kind, **attrs.asdict(queue.stats)}
     fields.update(held=snapshot.held(queue), paused=queue.paused, paused_by=list(queue.paused_by))
     fields.update(retrying=queue.retrying, is_retrying_partial=queue.is_retrying_partial)
+    fields["startable"] = snapshot.startable(queue)
     if queue.parts:
         fields["parts"] = [_queue_fields(snapshot, part, None) for part in queue.parts]
     if rates is not None:

@@ -25,6 +25,7 @@ from alkstore_core.errors import CodecError
 from alkstore_core.payload import check_decodable, encode_stored, to_json
 from alkstore_core.support.logs import event
 from alkstore_core.tasks._definition.stable_sets import has_sets, with_stable_sets
+from alkstore_core.tasks._definition.unsupported import unsupported_class
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -39,6 +40,7 @@ else:
     signature_of = inspect.signature
 
 _UNRESOLVED: Final = object()
+_SCALAR_ANNOTATIONS: Final = (*SCALARS, "str", "int", "float", "bool", "None")
 _LOOSE_DICT: Final = dict, dict[str, Any]
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
@@ -50,7 +52,7 @@ class ValueCodec:
 
     Args:
         annotation: A type, or text to evaluate. If it is unusable, values are plain JSON.
-        owner: Names the annotated argument or result in the warning about an unusable annotation.
+        owner: Names the annotated argument or result in errors and warnings.
         namespace: The global names with which to evaluate an annotation given as text.
         type_params: The type parameters of a generic function.
 
@@ -225,14 +227,33 @@ class ValueCodec:
         """Return the codec for a container of these values, such as the tuple of `*args`."""
         return _Container(self, container)
 
-    def _resolve(self) -> Any:
-        warned, self._undefined, self._problem = self._problem, None, None
-        holder = SimpleNamespace(__annotations__={"value": self._annotation})
+    def check_supported(self) -> None:
+        """Raise `TypeError` if no value of the annotated type can be stored, even as plain JSON.
+
+        An annotation that cannot be evaluated yet passes.
+        """
+        if not self.is_annotated or self._annotation in _SCALAR_ANNOTATIONS:
+            return
         try:
-            hints = typing.get_type_hints(
-                holder, self._namespace, self._locals, include_extras=True
+            kind = unsupported_class(self._evaluate())
+        except Exception:  # noqa: BLE001 - an annotation can be any expression.
+            return
+        if kind is not None:
+            raise TypeError(
+                f"{self._owner} cannot be stored, because {kind.__name__} is not a supported type; "
+                f"call register_type({kind.__name__}, ...) before you define the task, or annotate "
+                "and pass something else, such as an id"
             )
-            kind = hints["value"]
+
+    def _evaluate(self) -> Any:
+        holder = SimpleNamespace(__annotations__={"value": self._annotation})
+        hints = typing.get_type_hints(holder, self._namespace, self._locals, include_extras=True)
+        return hints["value"]
+
+    def _resolve(self) -> Any:
+        self._undefined = self._problem = None
+        try:
+            kind = self._evaluate()
             if isinstance(kind, TypeVar | ParamSpecArgs | ParamSpecKwargs):
                 kind = Any
             check_decodable(kind)
@@ -240,10 +261,6 @@ class ValueCodec:
             if isinstance(error, NameError) and error.name not in self._namespace:
                 self._undefined = error.name
             self._problem = f"{type(error).__name__}: {error}"
-            if warned is None:
-                text = "%s is treated as plain JSON, because its annotation %r is unusable: %s"
-                extra = event("task.annotation_ignored")
-                _log.warning(text, self._owner, self._annotation, self._problem, extra=extra)
             return Any
         return kind
 
@@ -286,8 +303,7 @@ def return_codec(function: Callable[..., Any]) -> ValueCodec:
         key = getattr(inner, "__code__", source)
         found, namespace = _annotations(source), _namespace(inner)
     annotation = found.get("return", Any)
-    # Cache by code object, so that all closures of one definition share a codec and warn about an
-    # unusable annotation only once.
+    # Cache by code object, so that all closures of one definition share a codec.
     try:
         known = _returns[key]
         if known._annotation == annotation and known._namespace is namespace:  # noqa: SLF001

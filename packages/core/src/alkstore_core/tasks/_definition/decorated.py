@@ -97,6 +97,9 @@ class DecoratedSignature(Signature):
             self._result, self._keeps_result = return_codec(inner), False
         self._plan = functools.lru_cache(maxsize=64)(self._make_plan)
 
+    def check_types(self, *, keeps_result: bool) -> None:
+        """Check nothing, because a decorator may supply any argument, or convert the result."""
+
     def encode(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Encoded:
         """Validate a call, as far as the decorators' source allows, and return its payload."""
         plan = self._plan(len(args), tuple(kwargs))

@@ -91,6 +91,7 @@ class Routing:
             "chosen": None if self.chosen is None else sorted(self.chosen),
             "excluded": sorted(self.excluded),
             "limits": {name: both for name, both in limits.items() if any(both)},
+            "shared_limits": {task.name: task.shared_limit for task in tasks if task.shared_limit},
         }
 
     def named_groups(self) -> list[QueueGroup]:
