@@ -8,7 +8,13 @@ from alkstore_core.prometheus import WorkerMetrics
 
 json_logs.configure()
 
-app = App(os.environ["ALKSTORE_URL"], grace=30, timeout=600, middlewares=[WorkerMetrics().jobs])
+app = App(
+    os.environ["ALKSTORE_URL"],
+    grace=30,
+    timeout=600,
+    task_defaults={"max_attempts": 12},  # outlasts an outage of an hour
+    middlewares=[WorkerMetrics().jobs],
+)
 
 
 @app.task(name="shop.invoice")
