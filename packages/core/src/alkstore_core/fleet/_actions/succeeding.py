@@ -72,11 +72,11 @@ class Success:
                 "@app.task or @app.workflow; redrive or delete it"
             )
         rules = await ResultRules.read(records, job)
-        is_read = rules.is_kept is not False or parent_of(job)
+        is_read = rules.is_kept is not False or layout.is_result_awaited(job)
         if result is not None and not is_read:
             raise InvalidArgument(
                 f"nothing would read the result, because task {rules.task!r} has no keep_result "
-                f"and job {job.id} has no parent; leave the result out"
+                f"and job {job.id} has no parent that awaits it; leave the result out"
             )
         try:
             text = layout.check_size(encode_stored(to_json_by_class(result)).decode())

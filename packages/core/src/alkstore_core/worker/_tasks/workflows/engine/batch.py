@@ -1,0 +1,159 @@
+"""The checkpoint that runs the calls which `batch_calls.py` has saved, and counts their outcomes.
+
+Each page of calls is enqueued in a short transaction of its own, which also moves a `Cursor`.
+"""
+
+from __future__ import annotations
+
+from dataclasses import astuple
+from functools import partial
+from typing import TYPE_CHECKING
+
+from alkstore_core._attempts.exceptions import TaskFailed
+from alkstore_core._state.flows.counting import ChildCounts, Cursor, count, cursor_key
+from alkstore_core._store.records import PAGE
+from alkstore_core.support.stored_names import CHILD_PREFIX
+from alkstore_core.tasks._enqueuing.producer import write_many
+from alkstore_core.worker._tasks.workflows.engine import child_restarts, children
+from alkstore_core.worker._tasks.workflows.engine.advice import other_kind
+from alkstore_core.worker._tasks.workflows.engine.batch_calls import calls_in, page_key
+
+if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import Session, StoredRecord
+    from alkstore_core.support.pacer import Pacer
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+
+async def batch(point: Checkpoint, base: str, total: int, check: bool) -> ChildCounts:
+    """Return the counts of the children, or suspend the job until all of them have ended."""
+    earlier = point.workflow.peek(point.key("children")) or point.workflow.peek(point.key("value"))
+    if earlier and earlier["kind"] != point.kind:
+        point.mismatch(other_kind(earlier["kind"]))
+    if not point.has("value"):
+        point.resets = ("value",)
+        await _start(point, base, total)
+        if await _enqueue(point, base):
+            point.park(children=(base, total))
+        await _collect(point, base, total)
+    saved = point.outcome("value")
+    point.due, point.wall = saved["at"]
+    counts = ChildCounts(*saved["counts"])
+    if counts.succeeded < counts.total:
+        point.resets = ("value",)
+        if check:
+            point.raise_failure(_failure(point, counts), "value")
+    return counts
+
+
+def _failure(point: Checkpoint, counts: ChildCounts) -> TaskFailed:
+    return TaskFailed(
+        f"{point}: of {counts.total} children, {counts.failed} failed and {counts.cancelled} were "
+        "cancelled or deleted; a redrive of this job starts those again, unless they have "
+        f"at_most_once; list the failed ones with `alkstore search --parent {point.ref} --state "
+        "dead`"
+    )
+
+
+async def _start(point: Checkpoint, base: str, total: int) -> None:
+    """Set the cursor to the first page, in the first run and after a redrive."""
+    workflow = point.workflow
+    again = workflow.saved.get(point.key("again"))
+    if point.has("children") and again is None:
+        return
+    await point.begin()
+    write = point.write("children", base=base, count=total, tasks=[])
+
+    async def start(records: Records) -> StoredRecord:
+        async with records.transaction() as session:
+            if again is None:
+                is_first, enqueued = bool(await session.add_records((write,))), 0
+            else:
+                is_first = await session.delete_record(again.key, again.version)
+                left = await session.get_records((cursor_key(point.ref, base),))
+                enqueued = Cursor.of(left[0]).enqueued if left else total
+            if is_first:
+                await children.mark_unfinished(session, point, base, Cursor(total, enqueued, 0))
+            return (await session.get_records((write.key,)))[0]
+
+    children.note_start(point, await point.on_store(start))
+
+
+async def _enqueue(point: Checkpoint, base: str) -> bool:
+    """Enqueue the pages from the cursor on. Return whether there were any."""
+    pacer, has_sent = point.store._runtime.pacer(), False  # noqa: SLF001 - internal to core.
+    while True:
+        point.workflow.stop_if_interrupted()
+        await point.check_claim()
+        match await point.on_store(partial(_enqueue_page, point.ref, base, pacer)):
+            case "sent":
+                has_sent = True
+                point.workflow.run.progressed_at = point.store.mark()
+            case "done":
+                return has_sent
+            case "no job":
+                children.stop_without_job(point)
+            case _:
+                point.fail("its saved calls have expired; run its remaining items in a new job")
+
+
+async def _enqueue_page(parent: str, base: str, pacer: Pacer, records: Records) -> str:
+    """Enqueue the page at the cursor, unless an overlapping delivery does that first."""
+    if (stored := await records.get(cursor_key(parent, base))) is None:
+        # An overlapping delivery has ended the batch, or else the job has been cancelled.
+        return "done" if await records.locate_job(parent) else "no job"
+    cursor, now = Cursor.of(stored), stored.read_at
+    if cursor.position == cursor.total:
+        return "done"
+    if (page := await records.get(page_key(base, cursor.position))) is None:
+        return "no page"
+    calls = calls_in(page)
+    end, is_repeat = cursor.position + len(calls), cursor.position < cursor.enqueued
+    moved = Cursor(cursor.total, max(cursor.enqueued, end), end).write(parent, base)
+    if is_repeat:
+        await child_restarts.complete_late_cancels(records, [call.job.ref for call in calls], now)
+    async with pacer, records.transaction() as session:
+        if not await children.has_job(session, parent):
+            return "no job"
+        if not await session.swap_record(moved, stored.version):
+            return "sent"
+        if is_repeat:
+            jobs = {call.job.ref: call.job for call in calls if not call.at_most_once}
+            await child_restarts.restart(session, list(jobs), jobs, now)
+        else:
+            await write_many(session, [call.job for call in calls])
+    return "sent"
+
+
+async def _collect(point: Checkpoint, base: str, total: int) -> None:
+    """Save the children's counts. If a child has not ended, suspend the parent."""
+    # Use a time from before the read, or a child that has just started could look expired.
+    now = point.workflow.checked_at
+    counts = await point.on_store(lambda records: _count(records.reader(), base, total, now))
+    if counts.pending:
+        point.park(children=(base, total))
+
+    async def have_ended(session: Session) -> bool:
+        return await _count(session, base, total, now) == counts
+
+    failed = counts.total - counts.succeeded or {}  # Tools read `{}` as it is meant in a `gather`.
+    write = point.write("value", base=base, at=[now, 0], counts=astuple(counts), failed=failed)
+    await children.save_outcome(point, write, have_ended)
+    saved = point.workflow.peek(write.key)
+    await children.mark_finished(point, base, ChildCounts(*saved["counts"]))
+    if not saved["failed"]:
+        for prefix in (page_key(base), CHILD_PREFIX + base):
+            await point.on_store(partial(_discard_all, prefix))
+
+
+async def _count(session: Session, base: str, total: int, now: int) -> ChildCounts:
+    return (await count(session, {base: Cursor.at_end(total)}, now))[base]
+
+
+async def _discard_all(prefix: str, records: Records) -> None:
+    after, pacer = "", records.runtime.pacer()
+    while page := await records.reader().scan_previews(prefix, after, 4 * PAGE, 1):
+        async with pacer:
+            versions = [(each.key, each.version) for each, _ in page]
+            await (await records.writer()).discard_records(versions)
+        after = page[-1].record.key

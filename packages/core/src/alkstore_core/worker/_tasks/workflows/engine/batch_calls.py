@@ -1,0 +1,165 @@
+"""The step that saves the calls of a `batch` in pages, so that no list has to fit in memory.
+
+Each attempt of the step uses a new ref prefix, and no child starts until one attempt has succeeded.
+So neither a crash nor a query whose result changes can repeat or skip a call.
+"""
+
+# ruff: noqa: SLF001 - calls and jobs are internal to core.
+from __future__ import annotations
+
+import contextlib
+import copy
+import inspect
+import json
+from collections.abc import AsyncGenerator, AsyncIterable, Generator, Iterable
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from alkstore_core._job_records import layout
+from alkstore_core._state import keys
+from alkstore_core._store.records import record
+from alkstore_core.errors import AlkstoreError
+from alkstore_core.support.coroutines import run_blocking
+from alkstore_core.support.stored_names import CALLS_PREFIX
+from alkstore_core.tasks._enqueuing.producer import NewJob
+from alkstore_core.tasks._stores import stores
+from alkstore_core.worker._tasks.workflows.engine import children
+from alkstore_core.worker._tasks.workflows.engine.current import inside
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.tasks._api.calls import Call
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+PAGE_CALLS: Final = 1000
+PAGE_BYTES: Final = 2**20
+"""A page ends with the call that takes its payloads to this size."""
+MAX_CALLS: Final = 16**6
+"""A child's ref has six hexadecimal digits for its index."""
+
+
+class SavedCall(NamedTuple):
+    """One call in a page."""
+
+    job: NewJob
+    at_most_once: bool
+
+
+def page_key(base: str, start: int | None = None) -> str:
+    """Return the key of the page that begins with child `start`, or the prefix of all pages."""
+    return f"{CALLS_PREFIX}{base}/{'' if start is None else f'{start:06x}'}"
+
+
+def calls_in(page: StoredRecord) -> list[SavedCall]:
+    """Parse a page."""
+    return [SavedCall(NewJob.load(job), is_once) for job, is_once in json.loads(page.value)]
+
+
+def save_calls(function: Callable[..., Any], *args: Any) -> Any:
+    """Save the calls of `function(*args)`, and return their ref prefix and their number.
+
+    This is the step's function, so its name is stored. If `function` is async, return a coroutine.
+    """
+    calls = function(*args)
+    if inspect.isawaitable(calls) or isinstance(calls, AsyncIterable):
+        return _save_async(_Pages(inside.get()), calls)
+    point = copy.copy(inside.get())
+    point.blocks = True  # Even in an async workflow, this thread has no event loop.
+    pages = _Pages(point)
+    with _closing(calls):
+        for given in _iterable(point, calls):
+            if pages.add(children.checked_call(point, given)):
+                run_blocking(pages.save())
+    return run_blocking(pages.close())
+
+
+async def _save_async(pages: _Pages, calls: Any) -> list[Any]:
+    async with contextlib.aclosing(_each(pages.point, calls)) as listed:
+        async for given in listed:
+            call = children.checked_call(pages.point, given)
+            if await call._source.with_hooks(lambda call=call: pages.add(call)):
+                await pages.save()
+    return await pages.close()
+
+
+async def _each(point: Checkpoint, given: Any) -> AsyncGenerator[object]:
+    """Yield the items of an async iterator, or of whatever a coroutine returns."""
+    calls = await given if inspect.isawaitable(given) else given
+    if not isinstance(calls, AsyncIterable):
+        with _closing(calls):
+            for call in _iterable(point, calls):
+                yield call
+        return
+    try:
+        async for call in calls:
+            yield call
+    finally:
+        if isinstance(calls, AsyncGenerator):
+            await calls.aclose()
+
+
+def _iterable(point: Checkpoint, calls: object) -> Iterable[object]:
+    if not isinstance(calls, Iterable):
+        point.fail(
+            f"its function must yield calls such as task.bind(...), not return {calls!r:.100}"
+        )
+    return calls
+
+
+def _closing(calls: object) -> contextlib.AbstractContextManager[object]:
+    """Make a generator release its connection, even if the step ends before it does."""
+    return contextlib.closing(calls) if isinstance(calls, Generator) else contextlib.nullcontext()
+
+
+class _Pages:
+    """Collects the calls of one attempt, and saves a page at a time."""
+
+    def __init__(self, point: Checkpoint) -> None:
+        self.point = point
+        self._clock = stores.clock_of(point.store)
+        self._base = layout.new_base()
+        self._total = self._size = 0
+        self._page: list[tuple[list[Any], bool]] = []
+        self._groups: set[str | None] = set()
+
+    def add(self, call: Call[Any]) -> bool:
+        """Add a call, and return whether its page is full."""
+        if self._total == MAX_CALLS:
+            self.point.fail(f"it has more than {MAX_CALLS} calls; give each child several items")
+        ref, parent = layout.child(self._base, self._total), self.point.ref
+        task, payload, options = call._task, call._payload, call._options
+        try:
+            job = NewJob(task, payload, options, self._clock, ref, parent=parent, in_batch=True)
+        except (AlkstoreError, ValueError, TypeError) as error:
+            self.point.fail(str(error))
+        self._page.append((job.dump(), task.at_most_once))
+        self._groups.add(job._group)
+        self._total += 1
+        self._size += len(payload)
+        return len(self._page) == PAGE_CALLS or self._size >= PAGE_BYTES
+
+    async def save(self) -> None:
+        """Store the calls that have been added since the last page."""
+        point, context = self.point, self.point.workflow.context
+        if context.accept_cancel() or context.accept_overdue():
+            raise InterruptedError("it was stopped before all its calls were saved")
+        await children.check_groups(point, self._groups)
+        key = page_key(self._base, self._total - len(self._page))
+        write = record(key, self._page, keys.STATUS_TTL, point.ref)
+
+        async def put(records: Records) -> None:
+            await (await records.writer()).put_records((write,))
+
+        await point.on_store(put)
+        if point.workflow.basis is not None:
+            # The step's value must not be saved if a failover has lost a page.
+            point.workflow.basis.add_records((write,))
+        self._page, self._size, self._groups = [], 0, set()
+
+    async def close(self) -> list[Any]:
+        """Store the last page, and return the step's value."""
+        if self._page:
+            await self.save()
+        return [self._base, self._total]
