@@ -161,7 +161,7 @@ class FleetStreams(FleetAccess):
             False if the stream has no such consumer.
 
         Raises:
-            InvalidArgument: A worker still runs it, even if it is paused.
+            InvalidArgument: A live worker still has it, even if it is paused or stopped.
 
         """
         return await actions.remove(self._records, actions.keys_of(stream, consumer))

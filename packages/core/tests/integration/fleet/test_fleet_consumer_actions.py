@@ -555,17 +555,24 @@ async def test_only_a_retired_consumer_can_be_removed(desk, fleet):
     assert ["other"] == [each.name for each in await fleet.consumers()]
 
 
-@pytest.mark.parametrize("is_alive", [True, False], ids=["stopped worker", "rollback"])
+@pytest.mark.parametrize("is_alive", [True, False], ids=["frozen worker", "rollback"])
 async def test_a_removed_consumer_comes_back_paused(desk, fleet, is_alive):
-    """A worker that still declares a removed consumer does not repeat the stream by itself."""
+    """A stopped consumer of a live worker cannot be removed. A worker that comes back with a
+    removed consumer does not repeat the stream by itself.
+    """
     await desk.publish(1, 2)
     desk.errors[2] = Fail("no")
     async with contextlib.AsyncExitStack() as worker:
         await worker.enter_async_context(desk.running(resident=True))
         await desk.reaches(state="stopped")
-        if not is_alive:
-            await worker.aclose()
         await until(lambda: _is_unlocked(desk.store))
+        (listed,) = await until(fleet.workers)
+        with pytest.raises(InvalidArgument, match="still declared in"):
+            await fleet.remove_consumer(*NAMES)
+        if is_alive:  # Its entry expires while it is frozen.
+            await (await fleet._records.writer()).delete_record(f"worker/{listed.id}", None)
+        else:
+            await worker.aclose()
         assert await fleet.remove_consumer(*NAMES)
         if not is_alive:
             await worker.enter_async_context(desk.running())

@@ -91,7 +91,7 @@ async def test_a_healthy_consumer_stores_no_state_for_each_event(desk, monkeypat
     writes, put = [], SqlSession.put_records
 
     async def counting(self, records):
-        writes.extend(records)
+        writes.extend(each for each in records if not each.key.startswith("worker/"))
         await put(self, records)
 
     monkeypatch.setattr(SqlSession, "put_records", counting)

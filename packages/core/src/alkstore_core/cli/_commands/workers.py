@@ -38,15 +38,14 @@ _PROCESS: Final = Column("process", long=True, wrap=True)
 @json_option
 @url_option
 async def workers(url: str | None, *, as_json: bool) -> None:
-    """List live workers, their queues and running jobs.
+    """List live workers, their queues, consumers and running jobs.
 
     "succeeded" and "failed" count the attempts of about the last 15 minutes. A process that a
     finding names is marked with the finding's code.
 
     Of a worker with more than five queues and tasks, only the busiest are named; --json has all.
 
-    A killed worker stays listed for up to 45 seconds. Stream consumers and
-    your own claim loops are not listed.
+    A killed worker stays listed for up to 45 seconds. Your own claim loops are not listed.
     """
     async with opened(url) as store:
         started = (await read_started(Records(store))).values()
@@ -61,6 +60,7 @@ async def workers(url: str | None, *, as_json: bool) -> None:
         if findings := [*dict.fromkeys(each for own in named.values() for each in own)]:
             show(*attention_section(findings), Text())
         _show_workers(found, named, now)
+        _show_consumers(found)
         _show_errors(found, now)
         _show_jobs(found, tasks, now)
     else:
@@ -84,15 +84,24 @@ def _show_workers(found: Sequence[WorkerInfo], named: Named, now: int) -> None:
         (
             _process(worker, _codes(named, worker)),
             age(now - worker.started_at),
-            (until(worker.seen_at, now) if worker.seen_at < now else "now")
-            + (" (may have died)" if now - worker.seen_at > SILENT_S else ""),
+            (until(worker.seen_at, now) if worker.seen_at < now else "now") + _silence(worker, now),
             "-" if worker.succeeded is None else count(worker.succeeded),
             "-" if worker.failed is None else count(worker.failed),
-            _loads(worker.queues),
+            _loads(worker.queues) or "-",
         )
         for worker in found
     ]
     show(Sheet("Workers", columns, rows))
+
+
+def _silence(worker: WorkerInfo, now: int) -> str:
+    return " (may have died)" if now - worker.seen_at > SILENT_S else ""
+
+
+def _show_consumers(found: Sequence[WorkerInfo]) -> None:
+    if rows := [(_process(worker), *names) for worker in found for names in worker.consumers]:
+        columns = [Column(title, long=True, wrap=True) for title in ("stream", "consumer")]
+        show(Text(), Sheet("Consumers", [_PROCESS, *columns], rows))
 
 
 def _show_errors(found: Sequence[WorkerInfo], now: int) -> None:
@@ -109,7 +118,7 @@ def _show_errors(found: Sequence[WorkerInfo], now: int) -> None:
 def _show_jobs(found: Sequence[WorkerInfo], tasks: dict[int, str], now: int) -> None:
     jobs = [
         (
-            _process(w),
+            _process(w).append(_silence(w, now), "yellow"),
             _label(job.queue) + (f" ({tasks[job.id]})" if job.id in tasks else ""),
             str(job.id),
             str(job.attempt),

@@ -74,6 +74,7 @@ def _worker_info(key: str, value: dict[str, Any], errors: dict[str, str]) -> Wor
         failed=value.get("failed"),
         last_failed_at=failed_at,
         last_error=errors.get(error_key),
+        consumers=tuple((stream, name) for stream, name in value.get("consumers", ())),
     )
 
 

@@ -66,6 +66,13 @@ class Activity:
     """The task names of an `ExternalWorker`. Each task's counts are keyed by its `shared_name`."""
     failures: dict[str, RecordWrite] | None = None
     """The tracebacks for the reporter to write, or `None` if the engine cannot store them."""
+    consumer: tuple[str, str] | None = None
+    """The stream and name of a consumer, which has no queues or jobs."""
+
+    @classmethod
+    def of_consumer(cls, stream: str, name: str) -> Activity:
+        """Describe a stream's consumer."""
+        return cls("", (), (), (), lambda _: None, lambda _: None, consumer=(stream, name))
 
     def running(self) -> list[Job]:
         """Return the jobs whose code has not ended."""
