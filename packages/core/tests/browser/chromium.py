@@ -19,6 +19,8 @@ FLAGS = (
     "--no-sandbox",
     "--disable-gpu",
     "--disable-dev-shm-usage",
+    # Back loads a page again, as it does in any browser once the page has left that cache.
+    "--disable-features=BackForwardCache",
     # Make no requests to the internet.
     "--disable-background-networking",
     "--disable-component-update",

@@ -101,10 +101,8 @@ class FleetSearch(FleetAccess):
             InvalidArgument: The job is unknown, is no longer kept, or has not finished.
 
         """
-        if not is_ref(stored := stored_ref(ref)):
-            raise InvalidArgument(f"ref must be the id of a TaskRef, not {quoted(ref)}")
-        new, _ = await (await Reruns.read(self._records)).one(stored)
-        return public_id(split_id(str(ref))[0] or shard_of(self._store), new)
+        new, _ = await self._rerun(ref)
+        return new
 
     async def count_matching(
         self,
@@ -213,6 +211,13 @@ class FleetSearch(FleetAccess):
     ) -> BulkResult:
         """Delete each matching dead job permanently. One that is redriven meanwhile is skipped."""
         return await self._act("delete_dead", _combined(where, filters), every=all)
+
+    async def _rerun(self, ref: str) -> tuple[str, bool]:
+        """Return what `rerun` does, and whether that job is new."""
+        if not is_ref(stored := stored_ref(ref)):
+            raise InvalidArgument(f"ref must be the id of a TaskRef, not {quoted(ref)}")
+        new, is_new = await (await Reruns.read(self._records)).one(stored)
+        return public_id(split_id(str(ref))[0] or shard_of(self._store), new), is_new
 
     async def _describe(self, picks: Sequence[Pick]) -> list[JobSummary]:
         search = Search(self._records, JobFilter(), None, picks)

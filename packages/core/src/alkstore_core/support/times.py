@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from datetime import UTC, date, datetime, time, timedelta, timezone
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.durations import (
@@ -16,6 +16,9 @@ from alkstore_core.support.durations import (
     whole_seconds,
 )
 from alkstore_core.support.quoting import quoted
+
+if TYPE_CHECKING:
+    from datetime import tzinfo
 
 MONTHS: Final = (
     *("JANUARY", "FEBRUARY", "MARCH", "APRIL", "MAY", "JUNE"),
@@ -38,8 +41,10 @@ _TIME: Final = r"""(?ax)
         (?: \ ? (?P<half>[AP]M) )?
         (?: \ ? (?P<sign>[+-]) (?P<offset> \d\d?(?::[0-5]\d){,2} | \d\d(?:[0-5]\d){1,2} ) )?
     )?
-    (?(sign) | (?:\ ?Z)? )
-    (?: \ ? (?: (?:UTC|GMT) (?:\ \([^()]*\))? | (?P<zone> [A-Z]{2}[A-Z_/]* (?:[+-][\d:]+)? ) ) )?
+    (?(sign) | (?P<z>\ ?Z)? )
+    (?: \ ? (?: (?P<utc>UTC|GMT) (?:\ \([^()]*\))?
+              | (?P<zone> [A-Z]{2}[A-Z_/]* (?:[+-][\d:]+)? )
+    ) )?
 """
 _NAMED_MONTH: Final = (
     r"(?a)^(?:(?:MON|TUE|WED|THU|FRI|SAT|SUN)[A-Z]*,? )?"
@@ -47,8 +52,8 @@ _NAMED_MONTH: Final = (
 )
 
 
-def parse_time(text: str) -> float | datetime:
-    """Read Unix seconds, or a date with an optional time and offset. The default offset is UTC.
+def parse_time(text: str, zone: tzinfo = UTC) -> float | datetime:
+    """Read Unix seconds, or a date with an optional time and offset. Without one, it is in `zone`.
 
     Raises:
         ValueError: The text has no single meaning. The message gives the cause and the fix, but
@@ -74,7 +79,7 @@ def parse_time(text: str) -> float | datetime:
             "the last number could be part of the time or an offset; write 09:05 or 09:00-05:00"
         )
     try:
-        return _moment(found)
+        return _moment(found, zone)
     except (ValueError, OverflowError):
         raise ValueError(f"that day or time does not exist; {_EXAMPLE}") from None
 
@@ -107,7 +112,7 @@ def _year_first(found: re.Match[str]) -> str:
     return f"{found[5]}-{months[0]}-{day}" if months else found[0]
 
 
-def _moment(found: re.Match[str]) -> datetime:
+def _moment(found: re.Match[str], zone: tzinfo) -> datetime:
     if found["iso"]:
         day = date.fromisoformat(found["iso"])
     else:
@@ -120,9 +125,10 @@ def _moment(found: re.Match[str]) -> datetime:
         hour = hour % 12 + 12 * (found["half"] == "PM")
     if (hour, minute, second, microsecond) == (24, 0, 0, 0):
         day, hour = day + timedelta(days=1), 0
-    hours, minutes, seconds = _fields(found["offset"])
-    ahead = timedelta(hours=hours, minutes=minutes, seconds=seconds)
-    zone = timezone(-ahead if found["sign"] == "-" else ahead)
+    if any(found.group("offset", "z", "utc")):
+        hours, minutes, seconds = _fields(found["offset"])
+        ahead = timedelta(hours=hours, minutes=minutes, seconds=seconds)
+        zone = timezone(-ahead if found["sign"] == "-" else ahead)
     return datetime.combine(day, time(hour, minute, second, microsecond), zone)
 
 
@@ -131,18 +137,18 @@ def _fields(clock: str | None) -> list[int]:
     return [*map(int, re.findall(r"\d\d?", clock or "")), 0, 0, 0][:3]
 
 
-def parse_typed_time(text: str) -> float | datetime:
-    """Read a time as `parse_time` does, with `today` or `yesterday` in place of its date in UTC.
+def parse_typed_time(text: str, zone: tzinfo = UTC) -> float | datetime:
+    """Read a time as `parse_time` does, with `today` or `yesterday` in place of its date.
 
     The words abbreviate what a person would type, so they follow the calendar of this machine.
     """
     if found := re.match(r"\s*(today|yesterday)(?=,?\s|$)", lowered := text.lower()):
-        day = datetime.now(UTC).date() - timedelta(days=1 if found[1] == "yesterday" else 0)
+        day = datetime.now(zone).date() - timedelta(days=1 if found[1] == "yesterday" else 0)
         text = f"{day}{lowered[found.end() :]}"
-    return parse_time(text)
+    return parse_time(text, zone)
 
 
-def parse_past_time(text: str) -> float | datetime | timedelta:
+def parse_past_time(text: str, zone: tzinfo = UTC) -> float | datetime | timedelta:
     """Read a time like `parse_typed_time`, or a `timedelta` before now: `7d`, `7d ago` or `now`.
 
     Raises:
@@ -158,7 +164,7 @@ def parse_past_time(text: str) -> float | datetime | timedelta:
     if re.match(r"(?i)-?(P\d|[\d.,]+ ?[a-z])", ago) and not re.search(r"\d{4}", ago):
         parse_duration(ago)  # It has no year, so report why it is not a duration.
     try:
-        return parse_typed_time(text)
+        return parse_typed_time(text, zone)
     except ValueError as error:
         raise ValueError(f"{error}, or 7d for seven days ago") from None
 

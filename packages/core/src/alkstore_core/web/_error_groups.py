@@ -16,8 +16,9 @@ from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.raised import raised_pages
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._checks.latest_deaths import dead_errors
-from alkstore_core.fleet._details.shared_queues import tasks_of_dead
+from alkstore_core.fleet._details.shared_queues import MOST_BYTES, tasks_of_dead
 from alkstore_core.support.names import outbox_behind
+from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Collection, Sequence
@@ -37,6 +38,9 @@ Even then, a short number with no more values than this, such as an error code, 
 _PREFIX: Final = 160
 """The length of the errors that `dead_errors` returns."""
 _BATCH: Final = 5_000
+MOST_COMPARED: Final = 1_000
+"""How many dead jobs of one queue are loaded to compare the ends of their long errors."""
+_LOADED_AT_ONCE: Final = 50
 _ZEROS: Final = bytes.maketrans(b"123456789", b"0" * 9)
 _HEX_TAIL: Final = re.compile(rb"[0-9][0-9a-fA-F-]{7,}")
 _CODE: Final = re.compile(rb"(?<!0[.:/,-])[A-Za-z_]*0[0A-Z]{0,4}(?!\w|[.:/,-]0)")
@@ -44,10 +48,11 @@ _CODE: Final = re.compile(rb"(?<!0[.:/,-])[A-Za-z_]*0[0A-Z]{0,4}(?!\w|[.:/,-]0)"
 _STATUSES: Final = {b"%d" % status for status in (*HTTPStatus, 499, *range(520, 531))}
 _VARIABLE: Final = re.compile(rb"\b(?:[0a-fA-F]{8}-[0a-fA-F-]*|[A-Za-z_]*+0\w*)")
 
-_Row = tuple[int, str, str, str, int]
-"""A job's id, first error line, ref if it is kept, task if it is Celery's, and time of death.
+_Row = tuple[int, str, str, str, int, int | None]
+"""A job's id, first error line, ref if it is kept, Celery task, time of death, and ending.
 
-A live job has the time at which it was enqueued instead.
+A live job has the time at which it was enqueued instead. The ending is a hash of the rest of the
+error, or `None` if that has not been read.
 """
 
 
@@ -71,6 +76,12 @@ class ErrorGroup:
     """The id of the job that died last, and its ref if it is kept."""
     codes: Sequence[int] = ()
     task: str = ""
+    endings: int = 1
+    """In how many ways the errors go on after `text`."""
+    examples: Sequence[tuple[int, str]] = ()
+    """A job for each of the first endings, in the form of `latest`."""
+    has_unread: bool = False
+    """Whether some endings have not been compared."""
 
     @property
     def key(self) -> str:
@@ -127,10 +138,21 @@ def _first_line(error: str | None) -> str:
     return (error or "")[:_PREFIX].lstrip().partition("\n")[0]
 
 
+def _ending(error: str | None) -> int:
+    return hash((error or "").lstrip().removeprefix(_first_line(error)))
+
+
 async def _dead_rows(store: Store, queue: str, after: int, tasks: dict[int, str]) -> list[_Row]:
     errors = await dead_errors(Records(store), queue, _BATCH, after)
     return [
-        (n, _first_line(text), "", tasks.get(n, ""), at)
+        (
+            n,
+            _first_line(text),
+            "",
+            tasks.get(n, ""),
+            at,
+            _ending(text) if len(text) < _PREFIX else None,
+        )
         for (n, text), at in zip(errors, errors.died_at, strict=True)
     ]
 
@@ -143,7 +165,15 @@ async def _batches(store: Store, queue: str, after: int) -> AsyncIterator[list[_
         dead = dead or await _dead_rows(store, queue, after, tasks)
         if not kept and (page := await anext(pages, None)):
             kept = [
-                (r.job_id, _first_line(r.error), r.ref, r.task, int(r.finished_at)) for r in page
+                (
+                    r.job_id,
+                    _first_line(r.error),
+                    r.ref,
+                    r.task,
+                    int(r.finished_at),
+                    _ending(r.error),
+                )
+                for r in page
             ]
         if not (dead or kept):
             return
@@ -159,8 +189,24 @@ async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
         found += rows
         if len(found) >= MAX_JOBS:
             break
+    endings = await _read_endings(store, queue, [row[0] for row in found if row[5] is None])
+    found = [(*row[:5], endings.get(row[0])) if row[5] is None else row for row in found]
     # This takes seconds for `MAX_JOBS`, and the event loop may be an application's.
     return await asyncio.to_thread(_groups, found)
+
+
+async def _read_endings(store: Store, queue: str, ids: Sequence[int]) -> dict[int, int]:
+    """Return the endings of the dead jobs with these ascending ids, as far as the limits allow."""
+    endings, size = dict[int, int](), 0
+    read = Records(store).reader().preview_jobs
+    for job_id in ids:
+        if len(endings) >= MOST_COMPARED or size >= MOST_BYTES:
+            break
+        if job_id not in endings:
+            for job in await read(queue, JobState.DEAD, _LOADED_AT_ONCE, job_id - 1):
+                endings[job.id] = _ending(job.last_error)
+                size += len(job.payload)
+    return endings
 
 
 def retry_groups(jobs: Sequence[Job]) -> list[ErrorGroup]:
@@ -177,7 +223,7 @@ def retry_members(jobs: Sequence[Job], key: str) -> list[Job]:
 def _live_row(job: Job) -> _Row:
     call = call_in(job.payload)
     error = job.last_error or (call.error if call else None)
-    return job.id, _first_line(error), "", call.task if call else "", job.created_at
+    return job.id, _first_line(error), "", call.task if call else "", job.created_at, _ending(error)
 
 
 def _groups(all_rows: Sequence[_Row]) -> list[ErrorGroup]:
@@ -197,7 +243,8 @@ def _groups(all_rows: Sequence[_Row]) -> list[ErrorGroup]:
             )
         for text, some in parts.items():
             by_death = sorted(some, key=itemgetter(4))
-            job_id, _, ref, _, last_at = by_death[-1]
+            job_id, _, ref, _, last_at, _ = by_death[-1]
+            examples = {row[5]: (row[0], row[2]) for row in some if row[5] is not None}
             group = ErrorGroup(
                 text=text,
                 merged=merged,
@@ -208,6 +255,9 @@ def _groups(all_rows: Sequence[_Row]) -> list[ErrorGroup]:
                 latest=(job_id, ref),
                 codes=codes,
                 task=task,
+                endings=len(examples),
+                examples=[*examples.values()][:MAX_VARIANTS],
+                has_unread=any(row[5] is None for row in some),
             )
             groups.append(group)
     return sorted(groups, key=lambda group: (-group.count, group.text, group.task))
@@ -237,7 +287,7 @@ def _in_group(patterns: _Patterns, rows: Sequence[_Row], key: str) -> list[_Row]
     digest, codes = key[1:].partition("-")[0], {int(n) for n in re.findall("-([0-9]{1,3})", key)}
     groups = [
         (patterns.of(line, codes) if key.startswith("p") else line, task)
-        for _, line, _, task, _ in rows
+        for _, line, _, task, _, _ in rows
     ]
     wanted = {group for group in set(groups) if _digest(*group) == digest}
     return [row for row, group in zip(rows, groups, strict=True) if group in wanted]

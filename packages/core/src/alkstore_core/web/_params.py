@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final, Literal
 from urllib.parse import parse_qs
 
@@ -14,6 +14,7 @@ from starlette.requests import ClientDisconnect
 
 from alkstore_core._display.states import QUEUE_FILTERS, SYNONYMS
 from alkstore_core._state.selection import Selection, select
+from alkstore_core._state.timetable import find_zone
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet import JobFilter
 from alkstore_core.integers import I64_MAX
@@ -21,6 +22,8 @@ from alkstore_core.support.times import parse_typed_time
 from alkstore_core.web._filters import kind_and_name, url
 
 if TYPE_CHECKING:
+    from datetime import tzinfo
+
     from starlette.datastructures import QueryParams
     from starlette.requests import Request
 
@@ -31,7 +34,10 @@ Form = dict[str, list[str]]
 
 FORM_LIMIT: Final = 64 * 1024
 MAX_FIELDS: Final = 1_000
-_FILTERS: Final = ("task", "queue", "state", "arg", "header", "text", "since", "until", "ref")
+_FILTERS: Final = (
+    *("task", "queue", "state", "arg", "header", "text"),
+    *("since", "until", "ref", "parent"),
+)
 
 
 @frozen(kw_only=True)
@@ -167,6 +173,26 @@ def asked_fields(query: QueryParams) -> Form:
     return fields
 
 
+def asked_zone(query: QueryParams) -> tzinfo:
+    """Return the zone of a form's typed times. The browser names its own if Local time is on."""
+    if "zone" not in query:
+        return UTC
+    try:
+        return find_zone(query["zone"])
+    except ValueError:
+        raise HTTPException(
+            400, f"The server does not know the time zone {query['zone']!r}. Turn Local time off."
+        ) from None
+
+
+def with_offset(text: str, zone: tzinfo) -> str:
+    """Write a typed time with its offset, so that it means the same to everyone."""
+    with contextlib.suppress(ValueError):
+        if isinstance(at := parse_typed_time(text, zone), datetime):
+            return at.isoformat(" ")
+    return text
+
+
 def absolute_time(text: str) -> float | None:
     """Return `since` or `until` in Unix seconds, or `None` if it is a duration or invalid."""
     with contextlib.suppress(ValueError):
@@ -177,7 +203,7 @@ def absolute_time(text: str) -> float | None:
 
 def job_filter(fields: Form) -> JobFilter:
     """Parse the result of `asked_fields`."""
-    single = ("task", "queue", "text", "since", "until", "ref")
+    single = ("task", "queue", "text", "since", "until", "ref", "parent")
     if repeated := [name for name in single if fields.get(name, [])[1:]]:
         raise InvalidArgument(f"{repeated[0]} is given more than once; clear all but one")
     return JobFilter.parse(

@@ -14,7 +14,13 @@ from starlette.responses import HTMLResponse, RedirectResponse, Response
 from alkstore_core import __version__
 from alkstore_core._display.formatting import attempts, frame_text, percent, run_time, since
 from alkstore_core._display.job_logs import UNFINISHED, numbered
-from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
+from alkstore_core._display.states import (
+    COUNTS,
+    children_by_label,
+    count_by_label,
+    event_label,
+    state_label,
+)
 from alkstore_core._job_records.ids import new_id
 from alkstore_core._state.celery_messages import needs_canvas_note
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
@@ -51,6 +57,7 @@ ASSETS: Final = {
     "job.css": "text/css",
     "clicks.js": "text/javascript",
     "live.js": "text/javascript",
+    "login.js": "text/javascript",
     "progress.js": "text/javascript",
     "selection.js": "text/javascript",
     "times.js": "text/javascript",
@@ -90,6 +97,7 @@ class Pages:
             _environment()
             .get_template(template)
             .render(
+                template=template,
                 refresh=REFRESH_S,
                 inside=visit is not None,
                 leavable=visit is not None and bool(visit.session) and not self._access.open_to_all,
@@ -169,6 +177,7 @@ def _environment() -> Environment:
         UNFINISHED=UNFINISHED,
         current_line=current_line,
         numbered=numbered,
+        children_by_label=children_by_label,
         count_by_label=count_by_label,
         event_label=event_label,
         needs_canvas_note=needs_canvas_note,

@@ -109,8 +109,9 @@ class BulkPages(Endpoints):
         """Enqueue a finished job again."""
         await use_once(self._store, await own_form(request, self._access, visit))
         ref = request.query_params.get("ref", "")
-        new = await self._fleet.rerun(ref)
-        return see_other(url("job", ref=ref, done=self._access.sign(f"rerun:{new}")))
+        new, is_new = await self._fleet._rerun(ref)  # noqa: SLF001 - internal to core.
+        done = self._access.sign(f"{'rerun' if is_new else 'not-rerun'}:{new}")
+        return see_other(url("job", ref=ref, done=done))
 
     def _back(self, query: QueryParams, done: str | None = None) -> str:
         """Return the URL of the list in which the action was chosen."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from datetime import timedelta
 from typing import TYPE_CHECKING, Final, Literal
 
@@ -10,12 +11,14 @@ from starlette.exceptions import HTTPException
 from alkstore_core._state.frameworks import shown_payload
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._actions import stream_plans as plans
+from alkstore_core.support.quoting import quoted
 from alkstore_core.support.times import datetime_of, parse_past_time
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.endpoints import Endpoints
+from alkstore_core.web._views.store import StorePages
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -31,8 +34,13 @@ PAUSE_WAIT_S: Final = 12
 class ConsumerPages(Endpoints):
     """The endpoints for consumers and trims. A GET of an action asks, and a POST carries it out."""
 
-    async def consumer(self, request: Request, visit: Visit) -> Response:
-        """Show a consumer's state, and the event that blocks it."""
+    async def consumer(
+        self, request: Request, visit: Visit, problem: str | None = None
+    ) -> Response:
+        """Show a consumer's state, and the event that blocks it.
+
+        `problem` says why a form that moves the consumer was refused.
+        """
         stream, name = _names(request)
         try:
             found = await plans.find_consumer(self._store, stream, name)
@@ -45,6 +53,9 @@ class ConsumerPages(Endpoints):
         return self._pages.page(
             "consumer.html",
             visit,
+            400 if problem else 200,
+            problem=problem,
+            typed=request.query_params if problem else {},
             now=await self._store.now(),
             consumer=found,
             event=event,
@@ -82,20 +93,11 @@ class ConsumerPages(Endpoints):
 
     async def confirm_move(self, request: Request, visit: Visit) -> Response:
         """Ask whether to move a consumer, and say how many events that skips or repeats."""
-        query = request.query_params
-        to: Literal["start", "end"] | int | datetime
-        match query.get("to"):
-            case "start":
-                to = "start"
-            case "end":
-                to = "end"
-            case "offset":
-                to = reading.required("The offset", query.get("offset", "").strip())
-            case "time":
-                to = await self._time(query.get("time", ""))
-            case _:
-                raise HTTPException(400, "Choose where to move the consumer.")
-        move, question = await plans.plan_move(self._store, *_names(request), to, PAUSE_WAIT_S)
+        try:
+            to = await self._destination(request)
+            move, question = await plans.plan_move(self._store, *_names(request), to, PAUSE_WAIT_S)
+        except InvalidArgument as error:
+            return await self.consumer(request, visit, str(error))
         if warning := await plans.future_warning(self._store, to):
             question = f"{warning} {question}"
         label, fixed = f"Move and {plans.move_effect(move)}", {"previous": move.previous}
@@ -125,10 +127,14 @@ class ConsumerPages(Endpoints):
     async def confirm_trim(self, request: Request, visit: Visit) -> Response:
         """Ask whether to delete a stream's old events, and say how many they are."""
         stream, keep = _stream(request), request.query_params.get("unread") != "delete"
-        cutoff = await self._time(request.query_params.get("age", ""))
-        trim = await self._fleet.trim_stream(
-            stream, older_than=cutoff, keep_unread=keep, dry_run=True
-        )
+        try:
+            cutoff = await self._time(request, "age")
+            trim = await self._fleet.trim_stream(
+                stream, older_than=cutoff, keep_unread=keep, dry_run=True
+            )
+        except InvalidArgument as error:
+            pages = StorePages(self._store, self._pages, self._access)
+            return await pages.stream(request, visit, str(error))
         if (question := await plans.trim_question(self._store, stream, trim.horizon)) is None:
             return self._report_trim(stream, 0)
         if warning := await plans.future_warning(self._store, cutoff):
@@ -144,11 +150,28 @@ class ConsumerPages(Endpoints):
         trimmed = await plans.carry_out_trim(self._store, stream, horizon, keep_unread=keep)
         return self._report_trim(stream, trimmed)
 
-    async def _time(self, text: str) -> datetime:
+    async def _destination(self, request: Request) -> Literal["start", "end"] | int | datetime:
+        match request.query_params.get("to"):
+            case "start":
+                return "start"
+            case "end":
+                return "end"
+            case "time":
+                return await self._time(request, "time")
+            case "offset":
+                text = request.query_params.get("offset", "").strip()
+                if re.fullmatch("[0-9]{1,18}", text):
+                    return int(text)
+                raise InvalidArgument(f"the offset must have 1 to 18 digits, not {quoted(text)}")
+            case _:
+                raise HTTPException(400, "Choose where to move the consumer.")
+
+    async def _time(self, request: Request, name: str) -> datetime:
+        text = request.query_params.get(name, "")
         try:
-            moment = parse_past_time(text)
+            moment = parse_past_time(text, reading.asked_zone(request.query_params))
         except ValueError as error:
-            raise HTTPException(400, f"{text!r} is not a time or an age: {error}.") from None
+            raise InvalidArgument(f"{quoted(text)} is not a time or an age: {error}") from None
         if isinstance(moment, timedelta):
             moment = await self._store.now() - moment.total_seconds()
         return datetime_of(moment) if isinstance(moment, (int, float)) else moment

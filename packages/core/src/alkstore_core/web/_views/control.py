@@ -8,14 +8,17 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._state.celery_messages import actual_job
 from alkstore_core._state.frameworks import call_in
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import Records, ref_of
+from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._actions.cancelling import cancel_job
 from alkstore_core.fleet._reasons import explain
+from alkstore_core.headers import is_ref
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 from alkstore_core.web._views.endpoints import Endpoints
+from alkstore_core.web._views.schedules import list_url, ready_outcome
 
 if TYPE_CHECKING:
     from starlette.requests import Request
@@ -66,7 +69,17 @@ class Controls(Endpoints):
                 raise HTTPException(409, f"Job {job_id} cannot run now: it is waiting for {why}.")
         if not await self._fleet.run_now(source.target, job_id):
             raise HTTPException(409, f"Job {job_id} is no longer delayed.")
-        return self._report(source, f"ready:{job_id}")
+        done = self._access.sign(
+            await ready_outcome(self._store, job_id, [job.queue] if job else None)
+        )
+        # A job can get a new id when it runs, whereas its ref or Celery id stays.
+        call = call_in(job.payload) if job else None
+        ref = call.id if call else ref_of(job) if job else ""
+        if is_ref(stored_ref(ref)):
+            return see_other(url("job", ref=ref, done=done))
+        return see_other(
+            source.url("queue", done=done) if call else source.url("job", id=job_id, done=done)
+        )
 
     async def discard_message(self, request: Request, visit: Visit) -> Response:
         """Discard the message that holds a job, if it is still the one that the page has shown."""
@@ -86,7 +99,8 @@ class Controls(Endpoints):
         job_id = await run(task or schedule)
         if job_id is None:
             raise HTTPException(404, f"No periodic task or schedule is named {task or schedule!r}.")
-        return see_other(url("./", done=self._access.sign(f"ready:{job_id}")))
+        done = self._access.sign(await ready_outcome(self._store, job_id))
+        return see_other(list_url(request, done))
 
     async def _source(self, request: Request, visit: Visit) -> Source:
         await own_form(request, self._access, visit)

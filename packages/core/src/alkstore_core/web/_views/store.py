@@ -147,8 +147,11 @@ class StorePages(Endpoints):
             unsupported=unsupported,
         )
 
-    async def stream(self, request: Request, visit: Visit) -> Response:
-        """Show a stream's consumers, and its latest events or those after an offset."""
+    async def stream(self, request: Request, visit: Visit, problem: str | None = None) -> Response:
+        """Show a stream's consumers, and its latest events or those after an offset.
+
+        `problem` says why the form that trims the stream was refused.
+        """
         stream = self._store.stream(reading.asked_name(request, "stream"))
         after = reading.number("after", request.query_params.get("after"))
         seen = await self._single_flight.run(
@@ -161,6 +164,9 @@ class StorePages(Endpoints):
         return self._pages.page(
             "stream.html",
             visit,
+            400 if problem else 200,
+            problem=problem,
+            typed=request.query_params if problem else {},
             now=await self._store.now(),
             seen=seen,
             events=events,

@@ -3,6 +3,13 @@
 "use strict";
 
 (() => {
+  // Remove an action's outcome from the URL, so that a reload does not show it again.
+  const here = new URL(location.href);
+  if (here.searchParams.has("done")) {
+    here.searchParams.delete("done");
+    history.replaceState(null, "", here);
+  }
+
   const box = document.getElementById("live");
   if (!box) return;
   const period = Number(box.dataset.refresh) * 1000;
@@ -66,14 +73,20 @@
     const fresh = new DOMParser().parseFromString(text, "text/html");
     // Other scripts adjust the new page first, so that text which has not changed stays selected.
     document.dispatchEvent(new CustomEvent("alkstore:fetched", { detail: fresh }));
+    const [main, freshMain] = [document, fresh].map((page) => page.getElementById("main"));
+    if (!freshMain) return;
     document.title = fresh.title;
+    // The page has become another one, as that of a job does when the job ends.
+    if (main.dataset.template !== freshMain.dataset.template) {
+      main.replaceWith(document.importNode(freshMain, true));
+    }
     const focused = document.activeElement;
     const top = (button) => button.getBoundingClientRect().top;
     const places = [...document.querySelectorAll("#attention button")].map((b) => [b, top(b)]);
     for (const old of document.querySelectorAll("[data-live]")) {
       const next = fresh.getElementById(old.id);
       // Leave a form alone while the user fills it in.
-      if (!next || old.querySelector("details[open] textarea")) continue;
+      if (!next || old.querySelector("details[open] :is(textarea, #problem)")) continue;
       // Rows with buttons must not move under the pointer, so only show a notice that they changed.
       if (old.dataset.live !== "notice") morph(old, next);
       else document.getElementById(`${old.id}-changed`).hidden = keys(old) === keys(next);
@@ -109,7 +122,8 @@
     const began = performance.now();
     const overdue = setTimeout(() => asking.abort(), 30000);
     try {
-      const url = box.dataset.url || location.href;
+      const url = new URL(box.dataset.url || location.href, location.href);
+      url.searchParams.set("refresh", "yes");
       // Pages never redirect, but a proxy or the admin does once its login has expired.
       const options = { signal: asking.signal, cache: "no-store", redirect: "manual" };
       const answer = await fetch(url, options);
@@ -118,7 +132,10 @@
       if (answer.type === "opaqueredirect" || [401, 403].includes(answer.status)) {
         return end("Logged out; reload the page");
       }
-      if (answer.status === 404) return end("No longer exists");
+      if (answer.status === 404) {
+        show(text);
+        return end("No longer exists");
+      }
       if (!answer.ok) throw new Error(answer.status);
       show(text);
       failures = 0;
@@ -151,13 +168,6 @@
     plan(0);
   });
   document.addEventListener("visibilitychange", () => plan(0));
-
-  // Remove an action's outcome from the URL, so that a reload does not show it again.
-  const here = new URL(location.href);
-  if (here.searchParams.has("done")) {
-    here.searchParams.delete("done");
-    history.replaceState(null, "", here);
-  }
 
   box.hidden = false;
   turn();

@@ -17,7 +17,13 @@ for (const label of document.querySelectorAll(".select-all")) {
   };
 
   label.hidden = false;
-  all.form.addEventListener("change", update);
-  // A browser restores the ticks when the user comes back from a confirmation.
-  addEventListener("pageshow", update);
+  all.form.addEventListener("change", (event) => {
+    update(event);
+    history.replaceState({ ticked: boxes.filter((box) => box.checked).map((box) => box.value) }, "");
+  });
+  // After Back, tick the same jobs again, wherever they are in the list now.
+  addEventListener("pageshow", (event) => {
+    for (const box of boxes) box.checked = Boolean(history.state?.ticked.includes(box.value));
+    update(event);
+  });
 }

@@ -6,18 +6,10 @@
   if (!toggle) return;
   const KEY = "alkstore-local-time";
   const TIME = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d)(\.\d+)? (UTC|[+-]\d\d:\d\d)/g;
-  const DAY = /\d{4}[-/.]\d\d?[-/.]\d\d?|.*[a-z]{3}.*[ -]\d{4}/.source;
-  const WITHOUT_ZONE = new RegExp(`^(${DAY})(?:[T, ]+(\\d\\d?)(:[\\d:.]+)? ?([AP]M)?)?$`, "i");
+  const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
   let isLocal = localStorage.getItem(KEY) === "yes";
 
   const offset = (ms) => (ms < 0 ? "-" : "+") + new Date(Math.abs(ms)).toISOString().slice(11, 16);
-
-  // Add the offset that applies on that day, so that the URL means the same to everyone.
-  function withOffset(typed, day, hour = "00", rest = ":00", half = "") {
-    const clock = `${hour}${rest} ${half}`.trim();
-    const behind = new Date(`${day.replace(/[-.]/g, "/")} ${clock}`).getTimezoneOffset();
-    return behind ? `${day} ${clock} ${offset(-behind * 60000)}` : typed;
-  }
 
   // The result names its offset, so it can be converted back, or pasted into a search filter.
   function inZone(_, day, clock, fraction, zone) {
@@ -42,14 +34,13 @@
     convert(document);
     localStorage.setItem(KEY, isLocal ? "yes" : "no");
   });
-  document.querySelector(".filters")?.addEventListener("formdata", ({ formData }) => {
-    for (const name of isLocal ? ["since", "until"] : []) {
-      formData.set(name, formData.get(name).trim().replace(WITHOUT_ZONE, withOffset));
-    }
+  // The server reads the typed times of this form in that zone, unless they have an offset.
+  document.addEventListener("formdata", ({ target: form, formData }) => {
+    if (isLocal && form.querySelector(".zone")) formData.set("zone", ZONE);
   });
   document.addEventListener("alkstore:fetched", (event) => convert(event.detail));
 
-  toggle.title = `Show times in ${Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+  toggle.title = `Show times in ${ZONE}`;
   toggle.hidden = false;
   convert(document);
 })();
