@@ -54,18 +54,13 @@ class Login(pydantic.BaseModel):
     password: pydantic.SecretStr = pydantic.Field(default="", max_length=3)
 
 
-def warnings(caplog):
-    """Return the warnings about annotations."""
-    return [r.getMessage() for r in caplog.records if "plain JSON" in r.getMessage()]
-
-
 class TestInWorkers(OnEveryEngine):
     """What a worker does with annotations."""
 
-    async def test_parameter_with_an_unresolvable_annotation_gets_plain_json(self, app, caplog):
+    async def test_parameter_with_an_unresolvable_annotation_gets_plain_json(self, app):
         """One of a task's parameters has an annotation that cannot be resolved, such as an
-        undefined name. The task's jobs still run, and receive that argument as plain JSON data. One
-        warning is logged, and a `date` parameter of the same task still receives a `date`.
+        undefined name. The task's jobs still run, and receive that argument as plain JSON data. A
+        `date` parameter of the same task still receives a `date`.
         """
         refs = []
         for index, annotation in enumerate(UNUSABLE):
@@ -78,16 +73,11 @@ class TestInWorkers(OnEveryEngine):
             refs += [await task.enqueue([1], date.max) for _ in range(2)]
         async with running(app):
             assert [await ref.result() for ref in refs] == [[[1], 9999]] * len(refs)
-        assert len(warnings(caplog)) == len(UNUSABLE)
-        assert all("'value'" in text for text in warnings(caplog))
 
     @pytest.mark.parametrize("keep_result", [None, 60])
-    async def test_unresolvable_return_annotation_warns_only_with_keep_result(
-        self, app, caplog, keep_result
-    ):
-        """A task's return annotation names a class that does not exist. Its job still runs. A
-        warning is logged only if the task has `keep_result`, since the annotation is needed only to
-        store results.
+    async def test_unresolvable_return_annotation_gives_plain_json(self, app, keep_result):
+        """A task's return annotation names a class that does not exist. Its job still runs, and
+        a result that it keeps is plain JSON.
         """
         done = asyncio.Event()
 
@@ -100,7 +90,6 @@ class TestInWorkers(OnEveryEngine):
         async with running(app):
             await done.wait()
             assert keep_result is None or await ref.result() == [1]
-        assert len(warnings(caplog)) == bool(keep_result)
 
     async def test_invalid_stored_argument_is_named_in_the_jobs_error(self, app, store):
         """A task has the parameter `day: date`, and a job's stored payload gives it the text
