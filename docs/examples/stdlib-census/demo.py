@@ -47,7 +47,8 @@ def main() -> int:
         url = str(make_url(url).difference_update_query(["password", "sslpassword", "listen_url"]))
     print(f"\nThe workers' log is {output}/worker.log. To see this run on the status page:\n")
     print(" ", shlex.join([str(ALKSTORE), "web", "--url", url]))
-    print(f"\nThen open:\n\n  {'Every job':<25}{PAGE}/jobs")
+    print("\nOpen the link that it prints, which logs you in. Then see:\n")
+    print(f"  {'Every job':<25}{PAGE}/jobs")
     for description, ref in refs.items():
         print(f"  {description:<25}{PAGE}/job?ref={ref}")
     return 0 if passed else 1

@@ -40,6 +40,11 @@ def log_in(browser, url, name):
     """Open a page as a user, by way of the admin's login."""
     browser.delete_all_cookies()
     browser.get(url)
+    fill_in_login(browser, url, name)
+
+
+def fill_in_login(browser, url, name):
+    """Send the admin's login form, and expect to arrive at `url`."""
     for field in ("username", "password"):
         browser.find_element(By.NAME, field).send_keys(name)
     press(browser, "[type=submit]")
@@ -50,7 +55,7 @@ def log_in(browser, url, name):
 def test_the_page_follows_admin_logins_and_permissions(browser, environment, interface):
     """The status page is served behind Django's admin login. A user with view-only permission sees
     no forms for actions, while an operator can redrive a job. When the operator's session ends, the
-    open page says "Logged out".
+    open page says "Logged out", and a button leads to the login and then back to its page.
     """
     with socket.create_server(("127.0.0.1", 0)) as listener:
         url = f"http://127.0.0.1:{listener.getsockname()[1]}/admin/jobs/errors"
@@ -64,6 +69,10 @@ def test_the_page_follows_admin_logins_and_permissions(browser, environment, int
             log_in(browser, url, "operator")
         with serving(interface, listener, environment):
             press(browser, "#groups .button")
+            confirmation = browser.current_url
+            browser.delete_cookie("sessionid")
+            press(browser, "#confirm button")
+            fill_in_login(browser, confirmation, "operator")
             press(browser, "#confirm button")
             assert "1 job was redriven with a new id." == text(browser, "#done")
             press(browser, ".tools a")

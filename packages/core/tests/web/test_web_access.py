@@ -183,14 +183,62 @@ async def test_a_second_cookie_of_the_same_name_does_not_hide_the_session(logged
     assert 200 == (await browser.get("/", headers=both)).status_code
 
 
-async def test_logging_out_ends_the_session(logged_in):
-    """A browser is logged in to the status page and posts to `/logout`. Its next request for the
-    page gets 401.
+async def test_a_logout_that_cannot_be_saved_says_so_and_holds_in_this_process(logged_in):
+    """A browser logs out of the status page of an engine that stores no records. The page says that
+    the logout was not saved. The cookie is deleted, and this process refuses a copy of it.
     """
     browser, token = await logged_in()
+    copy = {"cookie": f"alkstore_status={browser.cookies['alkstore_status']}"}
     answer = await browser.post("/logout", data={"form_token": token})
-    assert 303 == answer.status_code
-    assert 401 == (await browser.get("/")).status_code
+    assert (503, True) == (answer.status_code, "change the token" in answer.text)
+    assert not browser.cookies
+    assert 401 == (await browser.get("/", headers=copy)).status_code
+
+
+async def test_a_login_can_lead_to_every_page(client, make_app):
+    """A login redirects to whichever page was requested, for each route that needs a login."""
+    page = make_app(actions=True)
+    browser = await client(page, bearer=None)
+    paths = [route.path for route in page.routes if "GET" in route.methods]
+    guarded = [path[1:] for path in paths if (await browser.get(path)).status_code == 401]
+    assert {"consumer", "trim"} <= set(guarded)
+    for wanted in (f"{name}?stream=s" for name in guarded):
+        answer = await browser.post("/login", data={"token": TOKEN, "wanted": wanted})
+        assert wanted == answer.headers["location"]
+
+
+@pytest.mark.parametrize(
+    ("referer", "wanted"),
+    [
+        ("https://public.test/ops/queue?queue=a/b", "queue?queue=a/b"),
+        ("http://page.test/shards/eu/errors", "shards/eu/errors"),
+        ("http://page.test/confirm-delete?queue=q", ""),
+        ("", ""),
+    ],
+)
+async def test_an_action_without_a_session_returns_to_its_page(client, referer, wanted):
+    """A form is sent after its session has ended. The login leads to the page that had the form, or
+    to the overview if that page cannot be loaded again.
+    """
+    browser = await client(bearer=None, actions=True)
+    page = await browser.post("/pause?queue=q", headers={"referer": referer})
+    assert f'name="wanted" value="{wanted}"' in page.text
+
+
+@pytest.mark.parametrize(
+    ("headers", "name"),
+    [
+        ({"host": "page.test:81"}, "alkstore_status_81"),
+        ({"host": "[::1]"}, "alkstore_status"),
+        ({"host": "inner:81", "x-forwarded-host": "page.test:82, inner:83"}, "alkstore_status_82"),
+        ({"host": "inner:81", "origin": "https://page.test"}, "alkstore_status"),
+    ],
+)
+async def test_the_cookie_is_named_after_the_browsers_port(client, headers, name):
+    """The cookie's name has the port that the browser sees, not that of a proxy's target."""
+    browser = await client(bearer=None)
+    answer = await browser.post("/login", data={"token": TOKEN}, headers=headers)
+    assert name == answer.headers["set-cookie"].partition("=")[0]
 
 
 @pytest.mark.parametrize(

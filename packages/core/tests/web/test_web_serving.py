@@ -6,14 +6,17 @@ import signal
 import httpx
 import pytest
 
+from alkstore_core import InvalidArgument
 from alkstore_core.web import serve
+
+OPEN = {"token": None, "insecure_without_token": True}
 
 
 @pytest.fixture
 async def serving(store):
     """A task that serves the page on a free local port, and the page's URL."""
     address = asyncio.get_running_loop().create_future()
-    task = asyncio.create_task(serve(store, "127.0.0.1", 0, token=None, started=address.set_result))
+    task = asyncio.create_task(serve(store, "127.0.0.1", 0, **OPEN, started=address.set_result))
     yield task, await address
     task.cancel()
     await asyncio.wait((task,))
@@ -75,7 +78,7 @@ async def test_serving_keeps_the_signal_handlers(store):
     """
     before = signal.getsignal(signal.SIGTERM)
     address = asyncio.get_running_loop().create_future()
-    task = asyncio.create_task(serve(store, "127.0.0.1", 0, token=None, started=address.set_result))
+    task = asyncio.create_task(serve(store, "127.0.0.1", 0, **OPEN, started=address.set_result))
     try:
         async with httpx.AsyncClient(timeout=60, trust_env=False) as client:
             assert (await client.get(await address)).status_code == 200
@@ -83,3 +86,9 @@ async def test_serving_keeps_the_signal_handlers(store):
     finally:
         task.cancel()
         await asyncio.wait((task,))
+
+
+async def test_serving_without_a_token_must_be_asked_for(store):
+    """`serve` refuses `token=None` without `insecure_without_token`, even on localhost."""
+    with pytest.raises(InvalidArgument, match="needs a token"):
+        await serve(store, "127.0.0.1", 0, token=None, started=pytest.fail)

@@ -22,7 +22,9 @@ from alkstore_core.errors import DatabaseError
 try:
     from alkstore_core.web._access import Visit
     from alkstore_core.web._embedded import Answer, EmbeddedPage, detour, unavailable
+    from alkstore_core.web._login import referring_page
     from alkstore_core.web._places import Place, directory
+    from alkstore_core.web._routes import LOGIN_TARGETS
 except ModuleNotFoundError as error:
     raise ImproperlyConfigured(
         f"the status page needs {error.name}: install alkstore-core[django,web] "
@@ -71,6 +73,11 @@ def status_page(request: HttpRequest, page: str = "", shard: str | None = None) 
     # factor.
     view: Any = resolve("/" + index.removeprefix(get_script_prefix())).func
     site = view.admin_site
+    if request.method == "POST" and not site.has_permission(request):
+        # The admin's login would return to the action's URL, which cannot answer a GET. Go to the
+        # page that had the form instead, which asks for the login itself.
+        target = referring_page(request.headers.get("referer", ""), LOGIN_TARGETS)
+        return HttpResponseRedirect(f"./{Place(shard).root}{target}" if target else "./")
     response: HttpResponse = site.admin_view(_answer, cacheable=True)(request, page, shard, index)
     patch_cache_control(response, private=True)
     return response

@@ -16,15 +16,17 @@ from alkstore_core.integers import check_class
 from alkstore_core.support.stored_names import WEB_SECRET_KEY
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable, Callable, Iterable
 
     from starlette.requests import Request
     from starlette.responses import Response
 
     from alkstore_core.clock import Clock
     from alkstore_core.store import Store
+    from alkstore_core.web._logouts import Logouts
 
 COOKIE: Final = "alkstore_status"
+"""The start of the session cookie's name."""
 
 SESSION_S: Final = 12 * 3600
 """The lifetime of a session in seconds."""
@@ -57,8 +59,10 @@ class Access:
     """Checks access tokens and sessions.
 
     Sessions are not stored but signed with the access token, so every server process accepts them,
-    and changing the token invalidates them. With no token configured, all requests are admitted.
-    Sessions then only provide CSRF protection, and are signed with the key from `shared_secret`.
+    and changing the token invalidates them. Only `logouts` are stored.
+
+    With no token configured, all requests are admitted. Sessions then only provide CSRF protection,
+    and are signed with the key from `shared_secret`.
     """
 
     def __init__(
@@ -66,10 +70,12 @@ class Access:
         token: str | None,
         clock: Clock,
         shared_secret: Callable[[], Awaitable[bytes]] | None = None,
+        logouts: Logouts | None = None,
     ) -> None:
+        self._logouts = None if token is None else logouts
         self._shared_secret = shared_secret
         self._clock = clock
-        self._token = None if token is None else _checked(token)
+        self._token = None if token is None else check_token(token)
         self._key = _key_from(self._token or secrets.token_bytes())
 
     @property
@@ -77,7 +83,7 @@ class Access:
         """Whether no access token is configured, so that every request is admitted."""
         return self._token is None
 
-    async def admit(self, request: Request) -> Visit | None:
+    async def admit(self, request: Request, shard: str | None = None) -> Visit | None:
         """Authenticate a request. Return its `Visit`, or `None` if it has no valid credentials."""
         if self._shared_secret is not None:
             # If the shared secret is unavailable, keep using this process's random key.
@@ -87,10 +93,24 @@ class Access:
         # the request for it, but go on to check the session cookie.
         if any(map(self.accepts, _tokens(request))):
             return self._visit("")
-        for session in _sessions(request):
-            if self._is_live(session):
+        for session in filter(self._is_live, _sessions(request)):
+            if not (self._logouts and await self._logouts.has(_id_of(session), shard)):
                 return self._visit(session)
         return self._visit(self.new_session(), fresh=True) if self.open_to_all else None
+
+    def claimed_visits(self, request: Request) -> list[Visit]:
+        """Return the visits that a request has credentials for, even those that have logged out.
+
+        This needs no database.
+        """
+        if self.open_to_all or any(map(self.accepts, _tokens(request))):
+            return [self._visit("")]
+        return [self._visit(each) for each in _sessions(request) if self._is_live(each)]
+
+    async def end(self, visits: Iterable[Visit]) -> list[str]:
+        """End the sessions of visits. Return a description of each store that failed to save it."""
+        ids = {_id_of(visit.session) for visit in visits if visit.session}
+        return await self._logouts.add(ids, SESSION_S) if self._logouts else []
 
     def accepts(self, token: str) -> bool:
         """Check a token in constant time."""
@@ -123,7 +143,7 @@ class Access:
     def set_cookie(self, request: Request, response: Response, session: str) -> None:
         """Set the session cookie, or delete it if `session` is empty."""
         response.set_cookie(
-            COOKIE,
+            _cookie_name(request),
             session,
             max_age=SESSION_S if session else 0,
             # Let the browser derive the path from its URL, which a proxy may have rewritten.
@@ -163,7 +183,8 @@ async def read_shared_secret(store: Store) -> bytes:
     return stored.value.encode()
 
 
-def _checked(token: str) -> bytes:
+def check_token(token: str) -> bytes:
+    """Return a token's bytes, or raise `InvalidArgument` if it is too weak or malformed."""
     check_class("token", token, str)
     if len(token) < MIN_TOKEN or not token.isascii() or not token.isprintable() or " " in token:
         raise InvalidArgument(
@@ -201,11 +222,24 @@ def _uses_tls(request: Request) -> bool:
     return is_forwarded or request.url.scheme == "https"
 
 
+def _cookie_name(request: Request) -> str:
+    """Return a name that includes the browser's port, because all ports of a host share cookies."""
+    headers = request.headers
+    address = headers.get("origin") or headers.get("x-forwarded-host") or headers.get("host", "")
+    port = re.search(r":([0-9]{1,5})$", address.partition(",")[0])
+    return f"{COOKIE}_{port[1]}" if port else COOKIE
+
+
+def _id_of(session: str) -> str:
+    return session.split(".")[1]
+
+
 def _sessions(request: Request) -> list[str]:
-    # Return every cookie with this name: a status page at a parent path may have set one too.
+    # Return the cookies of all ports, because a proxy can hide the browser's port from a request. A
+    # status page at a parent path may have set one too. The signature tells which is ours.
     pairs = [
         pair.strip().partition("=")
         for header in request.headers.getlist("cookie")
         for pair in header.split(";")
     ]
-    return [value for name, _, value in pairs if name == COOKIE]
+    return [value for name, _, value in pairs if name.startswith(COOKIE)]

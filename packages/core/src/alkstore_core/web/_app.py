@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING
 
 from alkstore_core.clock import SystemClock
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.web._access import Access, read_shared_secret
+from alkstore_core.web._access import Access, check_token, read_shared_secret
+from alkstore_core.web._logouts import Logouts
 from alkstore_core.web._rendering import Pages
-from alkstore_core.web._routes import build_app
+from alkstore_core.web._routes import build_app, single_opener
 from alkstore_core.web._sharded import sharded_app
 from alkstore_core.worker import App
 
@@ -45,11 +46,7 @@ def status_app(
             `insecure_without_token` is set.
 
     """
-    if (token is None) != insecure_without_token:
-        raise InvalidArgument(
-            "the status page needs either a token, or token=None with insecure_without_token=True "
-            "to disable authentication"
-        )
+    check_access(token, insecure_without_token=insecure_without_token)
     if isinstance(store, App):
         main = store._source  # noqa: SLF001 - internal to core.
         openers = {each.name: functools.partial(_open, main, each.name) for each in main.all()}
@@ -57,8 +54,21 @@ def status_app(
     # Without an access token, server processes need a shared key to verify each other's CSRF
     # tokens. A read-only page has no forms to protect, so it stores no key in the database.
     shared = functools.partial(read_shared_secret, store) if token is None and actions else None
-    access = Access(token, SystemClock(), shared)
+    access = Access(token, SystemClock(), shared, Logouts(single_opener(store)))
     return build_app(store, access, Pages(access, title, actions=actions), actions=actions)
+
+
+def check_access(token: str | None, *, insecure_without_token: bool) -> None:
+    """Raise `InvalidArgument` unless there is a valid token, or else the choice to have none."""
+    if token is None and not insecure_without_token:
+        raise InvalidArgument(
+            "the status page needs a token, such as secrets.token_urlsafe(), or token=None with "
+            "insecure_without_token=True to disable authentication"
+        )
+    if token is not None:
+        if insecure_without_token:
+            raise InvalidArgument("token and insecure_without_token are mutually exclusive")
+        check_token(token)
 
 
 async def _open(main: StoreSource, shard: str | None) -> Store:

@@ -36,7 +36,7 @@ class Answer:
 class _Delegated(Access):
     """Skips authentication, and uses the `Visit` that `EmbeddedPage.answer` was given."""
 
-    async def admit(self, request: Request) -> Visit:
+    async def admit(self, request: Request, shard: str | None = None) -> Visit:  # noqa: ARG002
         visit: Visit = request.scope[_VISIT]
         return visit
 

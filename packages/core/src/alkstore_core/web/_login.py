@@ -9,41 +9,46 @@ from typing import TYPE_CHECKING, Final
 from starlette.exceptions import HTTPException
 
 from alkstore_core.web import _params as reading
+from alkstore_core.web._places import directory as shard_directory
 from alkstore_core.web._rendering import see_other
 
 if TYPE_CHECKING:
+    from collections.abc import Collection
+
     from starlette.requests import Request
     from starlette.responses import Response
 
     from alkstore_core.web._access import Access, Visit
     from alkstore_core.web._rendering import Pages
 
-_ALLOWED_TARGET: Final = re.compile(
-    r"(shards/\w[\w.-]*/)?"
-    r"(queue|jobs?|stream|event|tasks|schedules|workers|retries|errors|search)?(\?[!-\[\]-~]*)?",
-    re.ASCII,
-)
-"""The allowed redirect targets after a login. This prevents an open redirect."""
+_TARGET: Final = re.compile(r"(shards/\w[\w.-]*/)?(?P<page>[\w-]*)(\?[!-\[\]-~]*)?", re.ASCII)
+"""The form of a redirect target after a login. It is relative, which prevents an open redirect."""
 
 _log = logging.getLogger("alkstore_core.web")
 
 
 class LoginPages:
-    """The login form and the login and logout endpoints."""
+    """The login form and the login and logout endpoints.
 
-    def __init__(self, access: Access, pages: Pages) -> None:
+    `targets` are the names of the pages to which a login may lead.
+    """
+
+    def __init__(self, access: Access, pages: Pages, targets: Collection[str]) -> None:
         self._access = access
         self._pages = pages
+        self._targets = targets
 
     def ask(self, request: Request, directory: str = "") -> Response:
-        """Show the login form, which redirects to the requested page after the login.
+        """Show the login form, which leads to the requested page, or to the page of a sent form.
 
         `directory` is the URL path of the requested page's shard, or empty for the main store.
         """
-        wanted = request.url.path.rpartition("/")[2]
-        if request.url.query:
-            wanted += f"?{request.url.query}"
-        wanted = directory + (wanted if request.method == "GET" else "")
+        if request.method == "POST":
+            wanted = referring_page(request.headers.get("referer", ""), self._targets) or directory
+        else:
+            wanted = directory + request.url.path.rpartition("/")[2]
+            if request.url.query:
+                wanted += f"?{request.url.query}"
         return self._form(request, wanted, wrong=False)
 
     async def login(self, request: Request) -> Response:
@@ -54,14 +59,23 @@ class LoginPages:
         if not self._access.accepts(reading.field(fields, "token") or ""):
             _log.warning("status page login failed: incorrect token")
             return self._form(request, wanted, wrong=True)
-        response = see_other(wanted if _ALLOWED_TARGET.fullmatch(wanted) else "")
+        response = see_other(_allowed(wanted, self._targets))
         self._access.set_cookie(request, response, self._access.new_session())
         return response
 
-    async def logout(self, request: Request, visit: Visit) -> Response:
-        """Delete the session cookie."""
-        await own_form(request, self._access, visit)
+    async def logout(self, request: Request) -> Response:
+        """End the browser's sessions and delete its cookie, even if a database is down."""
+        if not (visits := self._access.claimed_visits(request)):
+            return self.ask(request)
+        await own_form(request, self._access, *visits)
         response = see_other("")
+        if failures := await self._access.end(visits):
+            detail = (
+                "This browser is logged out, but the logout could not be saved, so other server "
+                "processes may accept a copy of its cookie for up to 12 hours. To end all "
+                f"sessions, change the token. The error was in {'; '.join(failures)}"
+            )
+            response = self._pages.failure(503, "Logout not saved", detail)
         self._access.set_cookie(request, response, "")
         return response
 
@@ -75,8 +89,21 @@ class LoginPages:
         return response
 
 
-async def own_form(request: Request, access: Access, visit: Visit) -> reading.Form:
-    """Return a form's fields after checking its origin and CSRF token.
+def referring_page(referer: str, targets: Collection[str]) -> str:
+    """Return the page in a `Referer` header, relative to the main store's pages, or else `""`."""
+    address, mark, query = referer.partition("?")
+    *parents, page = address.split("/")
+    shard = parents[-1] if parents[-2:-1] == ["shards"] else None
+    return _allowed(f"{shard_directory(shard)}{page}{mark}{query}", targets)
+
+
+def _allowed(wanted: str, targets: Collection[str]) -> str:
+    found = _TARGET.fullmatch(wanted)
+    return wanted if found and found["page"] in targets else ""
+
+
+async def own_form(request: Request, access: Access, *visits: Visit) -> reading.Form:
+    """Return a form's fields after checking its origin, and that a visit has its CSRF token.
 
     Raises:
         HTTPException: The form is from another site or session, or is malformed.
@@ -84,7 +111,8 @@ async def own_form(request: Request, access: Access, visit: Visit) -> reading.Fo
     """
     check_site(request)
     fields = await reading.form(request)
-    if not access.accepts_form(visit, reading.field(fields, "form_token") or ""):
+    token = reading.field(fields, "form_token") or ""
+    if not any(access.accepts_form(visit, token) for visit in visits):
         raise HTTPException(
             403, "This form belongs to another session. Go back, reload the page and try again."
         )

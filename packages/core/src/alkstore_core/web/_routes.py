@@ -30,16 +30,16 @@ from alkstore_core.web._views.search import SearchPages
 from alkstore_core.web._views.store import StorePages
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Coroutine, Mapping
+    from collections.abc import Awaitable, Callable, Mapping
 
     from starlette.requests import Request
 
     from alkstore_core.store import Store
     from alkstore_core.web._access import Access, Visit
+    from alkstore_core.web._logouts import Openers
 
     Endpoint = Callable[[Request, Visit], Awaitable[Response]]
-    Openers = Mapping[str | None, Callable[[], Coroutine[Any, Any, Store]]]
-    """For each shard, a function that returns its open store. `None` is the main store."""
+    _Table = Mapping[str, Callable[["_Views"], Endpoint]]
 
 DATABASE_TIMEOUT_S: Final = 20.0
 """How long a page waits for the database, in seconds."""
@@ -47,97 +47,120 @@ DATABASE_TIMEOUT_S: Final = 20.0
 _log = logging.getLogger("alkstore_core.web")
 
 
+class _Views:
+    """The objects whose methods answer the requests for one store."""
+
+    def __init__(self, store: Store, pages: Pages, access: Access) -> None:
+        self.store = store
+        self.seen = StorePages(store, pages, access)
+        self.jobs = JobPages(store, pages, access)
+        self.failures = FailurePages(store, pages, access)
+        self.schedules = SchedulePages(store, pages, access)
+        self.bulk = BulkPages(store, pages, access)
+        self.consumers = ConsumerPages(store, pages, access)
+        self.found = SearchPages(store, pages, self.bulk)
+        self.doing = Actions(store, pages, access)
+        self.controls = Controls(store, pages, access)
+        self.conversations = Conversations(store, access, self.jobs)
+        self.groups = GroupPages(store, pages, access)
+
+
+_PAGES: Final[_Table] = {
+    "": lambda views: views.seen.overview,
+    "tasks": lambda views: views.seen.tasks,
+    "schedules": lambda views: views.schedules.schedules,
+    "workers": lambda views: views.seen.workers,
+    "retries": lambda views: views.failures.retries,
+    "errors": lambda views: views.failures.errors,
+    "jobs": lambda views: views.found.jobs,
+    "search": lambda views: views.found.search,
+    "stream": lambda views: views.seen.stream,
+    "consumer": lambda views: views.consumers.consumer,
+    "event": lambda views: views.seen.event,
+    "event-payload": lambda views: views.seen.event_payload,
+    "queue": lambda views: views.jobs.queue,
+    "job": lambda views: views.jobs.job,
+    "job-payload": lambda views: views.jobs.payload,
+}
+_ACTION_PAGES: Final[_Table] = {
+    "redrive-group": lambda views: partial(views.groups.confirm, "redrive", "redrive-group"),
+    "delete-group": lambda views: partial(views.groups.confirm, "delete_dead", "delete-group"),
+    "selection": lambda views: views.found.jobs,
+    "progress": lambda views: partial(show_progress, views.store),
+    "skip-event": lambda views: views.consumers.confirm_skip,
+    "move-consumer": lambda views: views.consumers.confirm_move,
+    "remove-consumer": lambda views: views.consumers.confirm_removal,
+    "trim": lambda views: views.consumers.confirm_trim,
+}
+_ACTIONS: Final[_Table] = {
+    "redrive": lambda views: views.doing.redrive,
+    "redrive-group": lambda views: views.groups.redrive,
+    "delete-group": lambda views: views.groups.delete,
+    "act-on-selection": lambda views: views.bulk.act,
+    "act-on-jobs": lambda views: views.bulk.act,
+    "rerun": lambda views: views.bulk.rerun,
+    "mark-succeeded": lambda views: views.conversations.mark_succeeded,
+    "signal": lambda views: views.conversations.signal,
+    "send-message": lambda views: views.conversations.message,
+    "discard-message": lambda views: views.controls.discard_message,
+    "confirm-delete": lambda views: views.doing.confirm_delete,
+    "purge": lambda views: views.doing.purge,
+    "pause": lambda views: views.controls.pause,
+    "resume": lambda views: views.controls.resume,
+    "cancel": lambda views: views.controls.cancel,
+    "run-now": lambda views: views.controls.run_now,
+    "run-periodic": lambda views: views.controls.run_periodic,
+    "run-schedule": lambda views: views.schedules.run,
+    "pause-schedule": lambda views: views.schedules.pause,
+    "resume-schedule": lambda views: views.schedules.resume,
+    "unschedule": lambda views: views.schedules.delete,
+    "pause-consumer": lambda views: views.consumers.pause,
+    "resume-consumer": lambda views: views.consumers.resume,
+    "skip-event": lambda views: views.consumers.skip,
+    "move-consumer": lambda views: views.consumers.move,
+    "remove-consumer": lambda views: views.consumers.remove,
+    "trim": lambda views: views.consumers.trim,
+}
+
+LOGIN_TARGETS: Final = frozenset((*_PAGES, *_ACTION_PAGES, "metrics"))
+"""The names of all pages that need a login and answer a GET."""
+
+
 def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> Starlette:
     """Create the ASGI application for one store, using `access` to authenticate requests."""
-    login_pages = LoginPages(access, pages)
+    login_pages = LoginPages(access, pages, LOGIN_TARGETS)
+    views = _Views(store, pages, access)
 
-    def get(path: str, endpoint: Endpoint) -> Route:
-        return Route(
-            path, guarded(access, login_pages, endpoint, DATABASE_TIMEOUT_S), methods=["GET"]
-        )
-
-    def post(path: str, endpoint: Endpoint) -> Route:
-        # Actions have no timeout: an interrupted action could not tell the user what it changed.
-        return Route(path, guarded(access, login_pages, endpoint, None), methods=["POST"])
-
-    seen = StorePages(store, pages, access)
-    jobs = JobPages(store, pages, access)
-    failures = FailurePages(store, pages, access)
-    schedules = SchedulePages(store, pages, access)
-    bulk = BulkPages(store, pages, access)
-    consumers = ConsumerPages(store, pages, access)
-    found = SearchPages(store, pages, bulk)
-
-    async def opened() -> Store:
-        return store
+    def routes_of(table: _Table, method: str, timeout: float | None) -> list[Route]:
+        return [
+            Route(f"/{name}", guarded(access, login_pages, find(views), timeout), methods=[method])
+            for name, find in table.items()
+        ]
 
     routes = [
-        get("/", seen.overview),
-        get("/tasks", seen.tasks),
-        get("/schedules", schedules.schedules),
-        get("/workers", seen.workers),
-        get("/retries", failures.retries),
-        get("/errors", failures.errors),
-        get("/jobs", found.jobs),
-        get("/search", found.search),
-        get("/stream", seen.stream),
-        get("/consumer", consumers.consumer),
-        get("/event", seen.event),
-        get("/event-payload", seen.event_payload),
-        get("/queue", jobs.queue),
-        get("/job", jobs.job),
-        get("/job-payload", jobs.payload),
-        metrics_route(access, login_pages, {None: opened}),
+        *routes_of(_PAGES, "GET", DATABASE_TIMEOUT_S),
+        metrics_route(access, login_pages, single_opener(store)),
         Route("/login", login_pages.login, methods=["POST"]),
-        post("/logout", login_pages.logout),
+        Route("/logout", login_pages.logout, methods=["POST"]),
         *(Route(f"/{name}", pages.asset) for name in ASSETS),
     ]
     if actions:
-        doing = Actions(store, pages, access)
-        controls = Controls(store, pages, access)
-        conversations = Conversations(store, access, jobs)
-        groups = GroupPages(store, pages, access)
-        routes += [
-            post("/redrive", doing.redrive),
-            get("/redrive-group", partial(groups.confirm, "redrive", "redrive-group")),
-            post("/redrive-group", groups.redrive),
-            get("/delete-group", partial(groups.confirm, "delete_dead", "delete-group")),
-            post("/delete-group", groups.delete),
-            get("/selection", found.jobs),
-            post("/act-on-selection", bulk.act),
-            post("/act-on-jobs", bulk.act),
-            get("/progress", partial(show_progress, store)),
-            post("/rerun", bulk.rerun),
-            post("/mark-succeeded", conversations.mark_succeeded),
-            post("/signal", conversations.signal),
-            post("/send-message", conversations.message),
-            post("/discard-message", controls.discard_message),
-            post("/confirm-delete", doing.confirm_delete),
-            post("/purge", doing.purge),
-            post("/pause", controls.pause),
-            post("/resume", controls.resume),
-            post("/cancel", controls.cancel),
-            post("/run-now", controls.run_now),
-            post("/run-periodic", controls.run_periodic),
-            post("/run-schedule", schedules.run),
-            post("/pause-schedule", schedules.pause),
-            post("/resume-schedule", schedules.resume),
-            post("/unschedule", schedules.delete),
-            post("/pause-consumer", consumers.pause),
-            post("/resume-consumer", consumers.resume),
-            get("/skip-event", consumers.confirm_skip),
-            post("/skip-event", consumers.skip),
-            get("/move-consumer", consumers.confirm_move),
-            post("/move-consumer", consumers.move),
-            get("/remove-consumer", consumers.confirm_removal),
-            post("/remove-consumer", consumers.remove),
-            get("/trim", consumers.confirm_trim),
-            post("/trim", consumers.trim),
-        ]
+        routes += routes_of(_ACTION_PAGES, "GET", DATABASE_TIMEOUT_S)
+        # Actions have no timeout: an interrupted action could not tell the user what it changed.
+        routes += routes_of(_ACTIONS, "POST", None)
     app = Starlette(routes=routes, exception_handlers=error_handlers(pages))
     # Answer a trailing slash with 404 instead of a redirect.
     app.router.redirect_slashes = False
     return app
+
+
+def single_opener(store: Store) -> Openers:
+    """Return the `Openers` for one open store."""
+
+    async def opened() -> Store:
+        return store
+
+    return {None: opened}
 
 
 def metrics_route(access: Access, login_pages: LoginPages, openers: Openers) -> Route:

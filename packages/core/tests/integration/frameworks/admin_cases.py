@@ -59,6 +59,10 @@ class Project(TestCase):
 class Page(TransactionTestCase):
     """The permissions that viewing the page and using its actions require."""
 
+    def setUp(self):
+        """Give the queue a job, so that its page has buttons."""
+        app.store.queue("mäil").enqueue(0)
+
     def test_login(self):
         """A visitor whom the admin site does not admit is redirected from the status page to the
         login.
@@ -69,6 +73,15 @@ class Page(TransactionTestCase):
         client = logged_in(staff("viewer", "view_job"))
         with mock.patch.object(admin.site, "has_permission", return_value=False):
             assert 302 == client.get("/admin/jobs/").status_code
+
+    def test_action_after_the_session_has_expired(self):
+        """The action is not done, and the login leads back to the page that had its button."""
+        client = Client(enforce_csrf_checks=True)
+        for referer, wanted in ((QUEUE, QUEUE), ("/admin/jobs/confirm-delete", "/admin/jobs/")):
+            headers = {"referer": f"http://testserver{referer}"}
+            login = client.post(PAUSE, headers=headers, follow=True)
+            assert wanted == login.context["next"]
+        assert "mäil" not in SyncFleet(app.store).paused()
 
     def test_viewing(self):
         """Every page requires the `view_job` permission, and is marked as private for caches."""

@@ -34,7 +34,7 @@ def test_admin_status_page_checks_login_permissions_and_csrf(engine, request, tm
         check=False,
     )
     assert 0 == done.returncode, done.stderr
-    assert "Ran 8 tests" in done.stderr
+    assert "Ran 9 tests" in done.stderr
 
 
 @pytest.mark.slow

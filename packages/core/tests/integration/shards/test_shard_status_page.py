@@ -145,3 +145,26 @@ async def test_a_frozen_main_store_delays_no_shard(app):
         assert (await ref.status()).state == "cancelled"
         stuck.cancel()
         await asyncio.wait([stuck])
+
+
+async def test_a_logout_holds_in_each_shard_that_can_save_it(app):
+    """A visitor logs out while one shard is down. The page names that shard. Another process
+    refuses a copy of the cookie for the other stores, and does not show that shard.
+    """
+    first, second = (visitor(status_app(app, token=TOKEN)) for _ in range(2))
+    async with first, second:
+        page = await first.post("login", data={"token": TOKEN})
+        second.cookies = first.cookies
+        assert (await second.get("shards/eu/")).status_code == 200
+        left = await first.post("logout", data={"form_token": form_token(page.text)})
+        assert re.findall(r"store &#39;(\w+)&#39;:", left.text) == ["down"]
+        paths = {"": 401, "shards/eu/": 401, "shards/asia/": 401, "shards/down/": 503}
+        assert {path: (await second.get(path)).status_code for path in paths} == paths
+
+
+async def test_a_session_needs_only_the_shard_that_it_looks_at(app):
+    """The main store is down. A visitor can still log in and open a shard's page."""
+    openers = {None: app._source.named("down").open, "eu": app._source.named("eu").open}
+    async with visitor(sharded_app(openers, TOKEN, "shop", actions=False)) as client:
+        page = await client.post("login", data={"token": TOKEN, "wanted": "shards/eu/"})
+    assert page.status_code == 200

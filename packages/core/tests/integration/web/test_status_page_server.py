@@ -14,7 +14,6 @@ from sqlite_fixtures import COMPILED
 
 from alkstore_core.cli._root import root
 from alkstore_core.web import serve, status_app
-from alkstore_core.web._server import _OwnHost
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
 pytestmark = [pytest.mark.slow, pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
@@ -90,6 +89,7 @@ def test_web_serves_with_a_token_until_a_signal(command, path, number):
     """
     serving = command("--actions", ALKSTORE_WEB_TOKEN=TOKEN)
     address = serving.address()
+    assert address.endswith("/")  # A configured token is never printed.
     with httpx.Client(base_url=address) as client:
         assert 401 == client.get("/").status_code
         page = client.get("/", headers=BEARER)
@@ -140,10 +140,6 @@ def refused(path, monkeypatch):
 @pytest.mark.parametrize(
     ("options", "variables", "status", "said"),
     [
-        (["--host", "0.0.0.0"], {}, 2, "set a token"),
-        (["--host", "::"], {}, 2, "set a token"),
-        (["--host", "localhost.example.org"], {}, 2, "set a token"),
-        (["--actions"], {}, 2, "a token is required"),
         (["--insecure"], {"ALKSTORE_WEB_TOKEN": TOKEN}, 2, "mutually exclusive"),
         ([], {"ALKSTORE_WEB_TOKEN": "short"}, 2, "16 ASCII characters"),
         (["--token-file", "/does/not/exist"], {}, 2, "/does/not/exist"),
@@ -156,8 +152,8 @@ def refused(path, monkeypatch):
     ],
 )
 def test_unsafe_or_invalid_options_are_rejected(refused, options, variables, status, said):
-    """`alkstore web` is started with an unsafe or invalid setting, such as a public address without
-    an access token, or port 99999. It exits with a non-zero status, and its message explains the
+    """`alkstore web` is started with an unsafe or invalid setting, such as a short access token
+    or port 99999. It exits with a non-zero status, and its message explains the
     problem.
     """
     ended, told = refused(*options, **variables)
@@ -189,7 +185,7 @@ async def test_serve_rejects_an_invalid_port_or_host(path):
     """
     async with SqliteStore(path) as store:
         with pytest.raises(OSError, match="from 0 to 65535"):
-            await serve(store, "127.0.0.1", 65_536 + 8_484, token=None)
+            await serve(store, "127.0.0.1", 65_536 + 8_484, token=TOKEN)
         with pytest.raises(OSError, match=r"cannot listen on 'a\.\.b'"):
             await serve(store, "a..b", 0, token=TOKEN)
 
@@ -203,44 +199,19 @@ def test_insecure_needs_no_token_and_accepts_any_host(command):
     assert (200, True) == (page.status_code, "read-only" not in page.text)
 
 
-@pytest.mark.parametrize(
-    ("host", "status"),
-    [
-        ("localhost", 200),
-        ("LOCALHOST:80", 200),
-        ("127.0.0.1:8484", 200),
-        ("[::1]:8484", 200),
-        ("[::1]", 200),
-        ("evil.test", 403),
-        ("localhost.evil.test:8484", 403),
-        ("localhost:evil", 403),
-        ("127.0.0.1.evil.test", 403),
-        ("", 403),
-    ],
-)
-async def test_without_a_token_only_local_host_headers_are_accepted(path, host, status):
-    """When the status page is served without an access token, it accepts only requests whose Host
-    header is `localhost` or a loopback address. Other requests get status 403.
+@pytest.mark.parametrize("options", [(), ("--actions",)])
+def test_web_generates_a_token_if_none_is_configured(command, options):
+    """`alkstore web` is started without an access token. It prints a link with a new token in its
+    fragment, and denies the requests that lack this token.
     """
-    async with SqliteStore(path) as store:
-        app = _OwnHost(status_app(store, token=None, insecure_without_token=True))
-        transport = httpx.ASGITransport(app)
-        async with httpx.AsyncClient(transport=transport, base_url="http://x") as client:
-            page = await client.get("/", headers={"host": host})
-    assert status == page.status_code
-    assert ("mail" in page.text) == (status == 200)
-    assert "nosniff" == page.headers["x-content-type-options"]
-
-
-def test_web_is_read_only_on_localhost_without_a_token(command):
-    """`alkstore web` is started without an access token. It serves a read-only status page on
-    localhost, and answers 403 to a request whose Host header names another site.
-    """
-    serving = command()
-    with httpx.Client(base_url=serving.address()) as client:
-        page = client.get("/queue?queue=mail&state=dead")
-        assert (200, True) == (page.status_code, "read-only" in page.text)
-        assert 403 == client.get("/", headers={"host": "evil.test"}).status_code
+    serving = command(*options, ALKSTORE_WEB_TOKEN="")
+    address, token = serving.address().split("#token=")
+    with httpx.Client(base_url=address) as client:
+        assert [401, 401] == [client.get(path).status_code for path in ("/jobs", "/metrics")]
+        page = client.get("/jobs", headers={"alkstore-token": token})
+        assert (200, not options) == (page.status_code, "read-only" in page.text)
+        assert "Log out" in client.post("/login", data={"token": token}, follow_redirects=True).text
+    assert (0, "", "") == serving.end()
 
 
 async def test_every_page_shows_the_stored_data(path):

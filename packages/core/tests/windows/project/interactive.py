@@ -21,7 +21,7 @@ try:
 except KeyboardInterrupt:
     print("interrupted")
 
-sys.argv[1:] = ["web", "--port", "0"]
+sys.argv[1:] = ["web", "--port", "0", "--insecure"]
 try:
     main()
 except SystemExit as ended:
