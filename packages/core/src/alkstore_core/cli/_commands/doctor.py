@@ -28,7 +28,14 @@ if TYPE_CHECKING:
     from alkstore_core.worker import App
 
 
-_OWN_CODES: Final = ("latency", "clock", "notify", "shard.unreachable", "celery.uncounted")
+_OWN_CODES: Final = (
+    "latency",
+    "clock",
+    "notify",
+    "privileges",
+    "shard.unreachable",
+    "celery.uncounted",
+)
 _CODES: Final = (*FINDING_LABELS, *_OWN_CODES)
 
 
@@ -124,8 +131,9 @@ def doctor(
 ) -> None:
     """Check the database and report stalled work.
 
-    Checks the connection, schema, clock, notifications, engine settings, queues, workers, streams
-    and schedules. Exits with 1 if it finds an error, and with 3 if it cannot open the database.
+    Checks the connection, schema, privileges, clock, notifications, engine settings, queues,
+    workers, streams and schedules. Exits with 1 if it finds an error, and with 3 if it cannot open
+    the database.
     """
     mention_shards()
     results = asyncio.run(_examine(url, max_age, max_lag))

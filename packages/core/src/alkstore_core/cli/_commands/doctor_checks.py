@@ -8,7 +8,7 @@ import functools
 import statistics
 import time
 import uuid
-from typing import TYPE_CHECKING, Final, Literal
+from typing import TYPE_CHECKING, Any, Final, Literal
 
 from attrs import frozen
 
@@ -61,6 +61,7 @@ async def examine(store: Store, max_age: int, max_lag: int) -> AsyncIterator[Res
         ("latency", _latency),
         ("clock", _clock),
         ("notify", _notify),
+        ("privileges", _privileges),
         ("diagnose", _advisories),
         ("overview", functools.partial(_check_work, max_age=max_age, max_lag=max_lag)),
     )
@@ -165,6 +166,13 @@ async def _notify(store: Store) -> list[Result]:
             )
         ]
     return [Result("notify", "ok", f"a test notification arrived in {_ms(took)}")]
+
+
+async def _privileges(store: Store) -> list[Result]:
+    """Report missing privileges. Other tools do not, because they often have a read-only role."""
+    engine: Any = OptionalRecords(store).runtime.engine
+    problem = await engine.missing_privileges() if hasattr(engine, "missing_privileges") else None
+    return [] if problem is None else [Result("privileges", "warning", problem)]
 
 
 async def _advisories(store: Store) -> list[Result]:
