@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.support.log_limits import limit_loggers
 from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.shards import active_shard
 
@@ -17,6 +18,8 @@ LOOP_LOGGER: Final = "alkstore_core.worker.jobs"
 _PACKAGES: Final = {
     f"alkstore_{name}" for name in ("celery", "core", "localstores", "mem", "postgres", "sqlite")
 }
+
+limit_loggers()
 
 
 def is_own(name: object) -> bool:

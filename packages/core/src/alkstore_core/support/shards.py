@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core.support.context_variables import set_to
 from alkstore_core.support.job_contexts import inherited
+from alkstore_core.support.quoting import quoted
 
 if TYPE_CHECKING:
     from contextlib import AbstractContextManager
@@ -32,7 +33,7 @@ def check_shard_name(name: object) -> str:
     """Return a valid name for a new shard, or raise `ValueError`."""
     if not isinstance(name, str) or not re.fullmatch(_NAME, name, re.ASCII):
         raise ValueError(
-            f"invalid shard name {name!r}: use a string of up to 63 ASCII letters, digits, "
+            f"invalid shard name {quoted(name)}: use a string of up to 63 ASCII letters, digits, "
             "underscores, dots and hyphens"
         )
     if name == MAIN:
