@@ -99,7 +99,7 @@ async def test_a_last_failure_is_logged_even_if_the_job_was_deleted(store, runs,
     runs(Worker(store, "q", handler))
     await until(lambda: "came too late" in caplog.text)
 
-    assert told(caplog, "job.failed").exc_info
+    assert told(caplog, "job.raised_late").exc_info
     assert [1] == told(caplog, "settling.late").job_ids
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from concurrent.futures import Future
-from contextvars import ContextVar
+from contextvars import Context, ContextVar, copy_context
 from functools import partial
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final, Protocol
@@ -43,6 +43,7 @@ class Calls:
         "has_ended",
         "is_overdue",
         "is_retried",
+        "log_context",
         "lost_write",
         "processes",
         "threads",
@@ -64,6 +65,15 @@ class Calls:
         """Whether the step has seen that, so that its value may be incomplete."""
         self.lost_write: str | None = None
         """Describes a write that the function has dropped without awaiting it."""
+        self.log_context: Context | None = None
+        """The context variables of the attempt's own log records; see `keep_log_context`."""
+
+    def log(self, method: Callable[..., None], *args: object, **options: object) -> None:
+        """Call a logger's method with the context variables that the attempt's code has left."""
+        if (context := self.log_context) is None:
+            method(*args, stacklevel=2, **options)
+        else:
+            context.run(method, *args, stacklevel=2, **options)
 
     def __enter__(self) -> None:
         self._token = CALLS.set((*CALLS.get(), self))
@@ -105,6 +115,22 @@ class Calls:
 
 CALLS: Final[ContextVar[tuple[Calls, ...]]] = ContextVar("alkstore_calls", default=())
 """The calls of the current attempt or event, followed by those of its current step."""
+
+
+def keep_log_context() -> None:
+    """Save the caller's context variables, such as a request id, for the records of a failure.
+
+    Those records are logged after hooks and middlewares have reset their variables, and outside the
+    function's thread. Each layer calls this as it ends, and the innermost one counts.
+    """
+    if (calls := CALLS.get()) and calls[0].log_context is None:
+        calls[0].log_context = copy_context()
+
+
+def drop_log_context() -> None:
+    """Undo `keep_log_context`, because a middleware may call the function again."""
+    if calls := CALLS.get():
+        calls[0].log_context = None
 
 
 def check_writes() -> None:

@@ -10,6 +10,7 @@ from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import TYPE_CHECKING, Any, TypeAlias
 
+from alkstore_core.support.job_calls import keep_log_context
 from alkstore_core.support.native_threads import adopt_locals, runs_here
 from alkstore_core.support.sentry_scopes import adopt_scopes
 from alkstore_core.tasks._running.context import CurrentJob, current_job
@@ -28,14 +29,17 @@ async def call_async(around: Sequence[Around], call: Callable[[], Awaitable[obje
     # The `bool` tells type checkers that the stack may suppress the call's exception.
     stack: contextlib.AsyncExitStack[bool] = contextlib.AsyncExitStack()
     async with stack:
-        for function in around:
-            manager = _manager(function)
-            if hasattr(manager, "__aenter__"):
-                await stack.enter_async_context(manager)
-            else:
-                stack.enter_context(manager)
-        adopt_scopes()
-        return await call()
+        try:
+            for function in around:
+                manager = _manager(function)
+                if hasattr(manager, "__aenter__"):
+                    await stack.enter_async_context(manager)
+                else:
+                    stack.enter_context(manager)
+            adopt_scopes()
+            return await call()
+        finally:
+            keep_log_context()
     return None
 
 
@@ -47,9 +51,18 @@ def call_plain(
     A synchronous manager is entered in the calling thread. A manager that supports only `async
     with` is entered on the event loop `loop`.
     """
-    if not around:
-        adopt_scopes()
-        return call()
+    try:
+        if not around:
+            adopt_scopes()
+            return call()
+        return _call_in_first(around, call, loop)
+    finally:
+        keep_log_context()
+
+
+def _call_in_first(
+    around: Sequence[Around], call: Callable[[], object], loop: asyncio.AbstractEventLoop
+) -> object:
     manager = _manager(around[0])
     value: object = None
     if hasattr(manager, "__enter__"):

@@ -17,7 +17,7 @@ from alkstore_core.headers import unset_in
 from alkstore_core.jobs import JobHandle
 from alkstore_core.payload import check_decodable, decode_payload
 from alkstore_core.store import Store
-from alkstore_core.support.job_calls import check_writes
+from alkstore_core.support.job_calls import check_writes, drop_log_context, keep_log_context
 from alkstore_core.support.sentry_scopes import adopt_scopes
 from alkstore_core.transactions import TxHandle
 from alkstore_core.values import Job, StreamEvent
@@ -248,9 +248,14 @@ def _around(
 ) -> Callable[[T], Awaitable[object]]:
     async def call_inner(item: T) -> object:
         adopt_scopes()
+        drop_log_context()
         # Calling `inner` decodes the handler's arguments. Delay that until the middleware awaits
         # this coroutine, so that the middleware can catch decoding errors.
-        return await inner(item)
+        try:
+            return await inner(item)
+        except BaseException:
+            keep_log_context()
+            raise
 
     return lambda item: _checked_await(
         middleware(item, functools.partial(call_inner, item)), "middleware"
@@ -259,7 +264,12 @@ def _around(
 
 async def _checked_await(call: Awaitable[object], who: str = "handler") -> object:
     """Await a call, validate its result, and raise any cancellation that is still pending."""
-    if (answer := await call) is not None:
+    try:
+        answer = await call
+    except BaseException:
+        keep_log_context()
+        raise
+    if answer is not None:
         checked_result(answer, who)
     if who == "handler":  # A middleware also wraps tasks, which have their own check.
         check_writes()
@@ -279,7 +289,11 @@ def is_cancelled() -> bool:
 
 
 def _checked_call(function: Handler, arguments: list[Any], keywords: dict[str, Any]) -> object:
-    result = checked_result(function(*arguments, **keywords))
+    try:
+        result = checked_result(function(*arguments, **keywords))
+    except BaseException:
+        keep_log_context()
+        raise
     check_writes()
     return result
 

@@ -43,7 +43,7 @@ async def with_payload(
         cause = storable_error(error)
         retry = Retry(f"cannot read job {job.id}: {TOO_LARGE} ({cause})")
         decision = run.decide(retry)
-        log_failure(run.route.executor.label, job, decision, retry, None)
+        log_failure(run, decision, retry, None)
         completer.end(run, decision)
         failed(run, decision, retry)
         return None
