@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from alkstore_core.support.quoting import quoted
+from alkstore_core.support.quoting import quoted, shortened
 
 __all__ = [
     "AlkstoreError",
@@ -30,6 +30,12 @@ __all__ = [
 
 class AlkstoreError(Exception):
     """The base of every error this library raises."""
+
+    def __str__(self) -> str:
+        return shortened(super().__str__())  # A message can quote a name or a value of any size.
+
+    def __repr__(self) -> str:
+        return shortened(super().__repr__())
 
 
 class PayloadTooLarge(AlkstoreError):  # noqa: N818 - the contract defines these names.

@@ -70,6 +70,33 @@ def test_the_error_or_the_wait_is_on_the_first_screen(visit, served, monkeypatch
         assert not violations(browser)
 
 
+@pytest.mark.parametrize("screen", [LAPTOP, PHONE])
+def test_a_batch_has_a_progress_bar_and_a_link_to_its_dead_children(
+    visit, served, monkeypatch, screen
+):
+    """The counts are exact although there are more children than the timeline samples."""
+    monkeypatch.setattr("alkstore_core.fleet._details.workflows.COUNTED", 5)
+
+    async def start_batches():
+        app = App(served.store)
+        row = app.task(lambda number: 1 / number, name="row", max_attempts=1)
+        calls = [row.using(delay=3600 * (number >= 6)).bind(number) for number in range(8)]
+        parent = app.task(lambda: current_job().batch_sync("rows", lambda: calls), name="import")
+        refs = await parent.enqueue(), await parent.enqueue()
+        await drain(app, collect_errors=True)
+        return refs[0].id
+
+    emulate(browser := visit(f"job?ref={served.do(start_batches())}"), screen, "light")
+    assert browser.find_element(By.CSS_SELECTOR, "dd progress").get_attribute("value") == "0.75"
+    assert text(browser, "#children").startswith("8: 5 succeeded, 1 dead, 2 pending")
+    assert text(browser, "#child-states") == "8 children: 5 succeeded, 1 dead, 2 pending"
+    assert browser.execute_script("return document.documentElement.scrollWidth") <= screen[0]
+    assert not violations(browser)
+    press(browser, "#children a")
+    assert len(browser.find_elements(By.CSS_SELECTOR, "tbody tr")) == 1
+    assert "ZeroDivisionError" in text(browser, "tbody")
+
+
 def test_folds_and_a_typed_message_survive_refreshes(visit, served):
     """An operator opens a map with the keyboard and types a message that is not JSON. Refreshes
     and the error lose neither, and the corrected message is listed as unread.

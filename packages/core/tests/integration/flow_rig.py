@@ -12,7 +12,7 @@ def slow(*values):
     return pytest.param(*values, marks=pytest.mark.slow)
 
 
-FLOW_PREFIXES = ("flow/", "line/", "step/", "child/", "group-limit/")
+FLOW_PREFIXES = ("flow/", "line/", "step/", "child/", "children/", "calls/", "group-limit/")
 
 engine_independent = pytest.mark.parametrize(
     "url", ["mem", slow("sqlite"), slow("postgres")], indirect=True

@@ -17,6 +17,7 @@ from alkstore_core.sql.tables import ddl, metadata
 GOLDEN = Path(__file__).parents[1] / "golden" / "sqlite"
 NOUNS = (
     "bulk",
+    "children",
     "claim_shares",
     "claims",
     "dead_letters",

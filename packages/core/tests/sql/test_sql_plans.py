@@ -10,6 +10,7 @@ from sqlalchemy.dialects import sqlite
 from alkstore_core.spi import Entry
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.ops import (
+    children,
     claim_shares,
     claims,
     dead_letters,
@@ -75,6 +76,10 @@ PLANS = {
     "promote one": (job_control.PROMOTE, {BY_ID}),
     "promote many": (job_control.PROMOTE_MANY, {BY_ID}),
     "delete unclaimed": (job_control.DELETE_UNCLAIMED, {BY_ID}),
+    "delete many unclaimed": (job_control.DELETE_UNCLAIMED_MANY, {BY_ID}),
+    "count children": (children.COUNT_CHILDREN, {*BY_REF, f"{RECORD} (key>? AND key<?)"}),
+    "first unfinished child": (children.FIRST_UNFINISHED, {max(BY_REF)}),
+    "last unfinished child": (children.LAST_UNFINISHED, {max(BY_REF)}),
     "get records": (records.GET, {BY_KEY}),
     "scan records": (records.SCAN, {f"{RECORD} (key>? AND key<?)"}),
     # This statement sorts its input batch, not the table.

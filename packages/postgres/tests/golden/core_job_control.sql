@@ -52,3 +52,10 @@ FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS J
 
 -- DELETE_UNCLAIMED
 DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = $1::BIGINT AND alkstore.__alkstore_jobs.queue = $2::VARCHAR AND (alkstore.__alkstore_jobs.state != 'processing' OR alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($3::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)));
+
+-- DELETE_UNCLAIMED_MANY
+DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT (jobs.value ->> 1)::bigint AS json_extract_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS jobs)) AND (((alkstore.__alkstore_jobs.queue || ''), alkstore.__alkstore_jobs.id) IN (SELECT (jobs.value ->> 0) AS json_extract_2, (jobs.value ->> 1)::bigint AS json_extract_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS jobs)) IS TRUE AND (alkstore.__alkstore_jobs.state != 'processing' OR alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE)) RETURNING alkstore.__alkstore_jobs.id;

@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
+    from alkstore_core._state.flows.counting import ChildCounts
+
 STATES: Final = ("pending", "running", "succeeded", "dead", "cancelled")
 
 SYNONYMS: Final = {
@@ -58,6 +60,13 @@ def state_label(value: str) -> str:
 def event_label(kind: str, value: str) -> str:
     """Return the words for the state of a timeline event. Only a child is a job."""
     return state_label(value) if kind == "child" else value
+
+
+def children_by_label(counts: ChildCounts) -> list[tuple[str, int]]:
+    """Return the states that any of the children have, each with its count."""
+    numbers = counts.succeeded, counts.failed, counts.cancelled, counts.pending
+    labels = "succeeded", "dead", "cancelled", "pending"
+    return [(label, number) for label, number in zip(labels, numbers, strict=True) if number]
 
 
 def count_by_label(counts: Mapping[str, int]) -> list[tuple[str, int]]:

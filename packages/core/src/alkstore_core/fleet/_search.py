@@ -253,9 +253,10 @@ class Search:
         if isinstance(row, Job):
             summary = summarize(row, *self._home(row.queue), self._now)
             has_run, waits = bool(await self._retried([row])), bool(await self._waiting([row]))
-            matches = self._matches(summary, row.standing(self._now), has_run=has_run, waits=waits)
+            standing = row.standing(self._now)
+            matches = self._matches(summary, row, standing, has_run=has_run, waits=waits)
         else:
-            matches = self._matches(summary := summarize_finished(row))
+            matches = self._matches(summary := summarize_finished(row), row)
         return Found(Cursor(0, _END), summary, row) if matches else None
 
     async def _waiting(self, jobs: Sequence[Job]) -> set[int]:
@@ -296,7 +297,7 @@ class Search:
             if summary.task_id and (self._wanted.arguments or self._wanted.text):
                 framework_of(job.payload)  # Raises if the arguments cannot be read.
             standing, waits = job.standing(self._now), job.id in waiting
-            if self._matches(summary, standing, has_run=job.id in retried, waits=waits):
+            if self._matches(summary, job, standing, has_run=job.id in retried, waits=waits):
                 # Times can disagree with ids, as after a clock change. Positions must never rise.
                 position = min(position, Position(job.created_at, job.id))
                 found.append(Found(Cursor(job.id, position), summary, job))
@@ -316,7 +317,7 @@ class Search:
             for job in jobs
             if job.ref not in seen
             and (cursor := Cursor(at.id, *_place_of(job))).place < at.place
-            and self._matches(summary := summarize_finished(job))
+            and self._matches(summary := summarize_finished(job), job)
             # A live message has no ref. Its id alone is not enough, because a copy reuses ids.
             and not (summary.task_id and (summary.task_id, job.job_id) in seen)
         ], floor

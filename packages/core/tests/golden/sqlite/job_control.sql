@@ -52,3 +52,10 @@ FROM json_each(:jobs) AS jobs) AND +__alkstore_jobs.state = 'delayed' AND __alks
 
 -- DELETE_UNCLAIMED
 DELETE FROM __alkstore_jobs WHERE __alkstore_jobs.id = :id AND __alkstore_jobs.queue = :queue AND (__alkstore_jobs.state != 'processing' OR __alkstore_jobs.claim_expires_at < :now);
+
+-- DELETE_UNCLAIMED_MANY
+DELETE FROM __alkstore_jobs WHERE __alkstore_jobs.id IN (SELECT __alkstore_jobs.id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id IN (SELECT json_extract(jobs.value, '$[1]') AS json_extract_1
+FROM json_each(:jobs) AS jobs) AND (+__alkstore_jobs.queue, __alkstore_jobs.id) IN (SELECT json_extract(jobs.value, '$[0]') AS json_extract_2, json_extract(jobs.value, '$[1]') AS json_extract_1
+FROM json_each(:jobs) AS jobs) AND (__alkstore_jobs.state != 'processing' OR __alkstore_jobs.claim_expires_at < :now) ORDER BY __alkstore_jobs.id) RETURNING id;

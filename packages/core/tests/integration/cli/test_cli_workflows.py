@@ -146,3 +146,25 @@ async def test_waiting_workflows_finish_after_a_copy_to_postgres_and_back(
         f"{name}{end}" for name in ("sleep g", "g1", "g2", "g3", "g4") for end in ("", " done")
     ]
     assert [each for each in calls if each in order] == order
+
+
+async def test_a_batch_is_counted_and_its_children_are_found(tmp_path, monkeypatch):
+    """`jobs --id` has exact counts, and `search --parent` reaches no other job, dead or kept."""
+    monkeypatch.setenv("ALKSTORE_URL", url := f"sqlite:///{tmp_path}/app.db")
+    monkeypatch.setattr("alkstore_core.fleet._details.workflows.COUNTED", 2)
+    async with open_store(url) as store:
+        app = App(store, keep_finished=3600)
+        row = app.task(lambda n, _note="": 1 / n, name="row", max_attempts=1)
+        calls = [row.using(delay=3600 * (n == 3)).bind(n) for n in range(4)]
+        parent = app.task(lambda: current_job().batch_sync("rows", lambda: calls), name="parent")
+        ref, _ = await parent.enqueue(), await parent.enqueue()
+        await row.enqueue(0, f'"alkstore-parent":"{ref.id}"')
+        await drain(app, collect_errors=True)
+        shown = await cli("jobs", "parent", "--id", "1")
+        assert re.search(r"children +4: 2 succeeded, 1 dead, 1 pending *\nprogress +75%", shown)
+        fields = await cli("jobs", "parent", "--id", "1", "--json")
+        assert list(fields["children"].values()) == [4, 2, 1, 0, 1]
+        assert (await cli("search", "--parent", ref.id, "--count")).split()[0] == "4"
+        await cli("search", "--parent", ref.id, "--state", "dead", "--redrive", "--yes")
+        assert (await store.queue("row").stats()).dead == 2
+        await cli("search", "--parent", "1", status=2)

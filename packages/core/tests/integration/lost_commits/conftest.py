@@ -22,7 +22,7 @@ ROWS = {
     "ledger": "true",
     "alkstore.__alkstore_jobs": "true",
     "alkstore.__alkstore_dead_jobs": "true",
-    "alkstore.__alkstore_records": "key ~ '^(once|step|job|child|inbox|flow/active)/'",
+    "alkstore.__alkstore_records": "key ~ '^(once|step|job|child(ren)?|calls|inbox|flow/active)/'",
 }
 
 

@@ -158,7 +158,7 @@ async def test_child_that_a_running_parent_has_seen_end(bank, loses, ending, mon
 
 async def test_redriven_parent_relies_on_the_restart_of_its_child(bank, loses, monkeypatch):
     """It must not wait for a child whose redrive has been lost."""
-    note_start = children._note_start
+    note_start = children.note_start
 
     def note_after_failover(point, started):
         if bank.runs:
@@ -176,7 +176,7 @@ async def test_redriven_parent_relies_on_the_restart_of_its_child(bank, loses, m
             bank.lag()
         current_job().call_sync("child", child.bind())
 
-    monkeypatch.setattr(children, "_note_start", note_after_failover)
+    monkeypatch.setattr(children, "note_start", note_after_failover)
     ref = await parent.enqueue()
     assert (await bank.finish(ref)).state == "failed"
     bank.runs = 1

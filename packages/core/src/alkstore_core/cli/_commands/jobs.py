@@ -246,6 +246,7 @@ async def show_one(
         )
         errors = [dataclasses.asdict(error) for error in status.errors]
         fields.update(progress=status.progress, message=status.message, errors=errors)
+        fields |= {"children": dataclasses.asdict(status.children)} if status.children else {}
         if flow is not None:
             fields["workflow"] = workflow_json(flow)
         fields |= {"chord_body": details.chord_body} if details.chord_body else {}
@@ -297,7 +298,7 @@ def _show_job(
         fields.add_row(Text("queue", style="dim"), Text(shown(job.queue)))
     own = _fields(job, details.waiting_for, now) if job else finished_fields(details, now)
     chord = [("chord body", shown(details.chord_body))] if details.chord_body else []
-    for title, text in (*own, *chord, *(workflow_fields(flow) if flow else ())):
+    for title, text in (*own, *chord, *(workflow_fields(flow, status.children) if flow else ())):
         fields.add_row(Text(title, style="dim"), Text(text))
     if status.progress is not None:
         progress = shown(f"{status.progress:.0%} {status.message or ''}")

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import attrs
 
-from alkstore_core._display.states import count_by_label, state_label
+from alkstore_core._display.states import children_by_label, count_by_label, state_label
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
@@ -16,6 +16,7 @@ from alkstore_core.fleet._details.workflows import shown_value
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from alkstore_core._state.flows.counting import ChildCounts
     from alkstore_core.fleet import WorkflowDetails, WorkflowStep
 
 
@@ -28,7 +29,7 @@ def workflow_json(flow: WorkflowDetails) -> dict[str, Any]:
     return fields | {"waiting_for": [step.name for step in flow.waiting_for]}
 
 
-def workflow_fields(flow: WorkflowDetails) -> Iterator[tuple[str, str]]:
+def workflow_fields(flow: WorkflowDetails, exact: ChildCounts | None) -> Iterator[tuple[str, str]]:
     """Yield the label and text of each workflow detail, to print below the job's own fields."""
     if flow.parent is not None:
         yield "parent", ref_id(flow.parent)
@@ -36,11 +37,18 @@ def workflow_fields(flow: WorkflowDetails) -> Iterator[tuple[str, str]]:
         yield "group", shown(flow.group)
     for name, error in list(flow.failed_branches.items())[:ROWS]:
         yield "failed branch", shown(f"{name}: {error}")
-    if flow.child_count:
+    if exact and exact.total:
+        label = "children" if exact.total == flow.child_count else "latest children"
+        yield label, f"{exact.total:,}: {_listed(children_by_label(exact))}"
+    if flow.child_count and not (exact and exact.total == flow.child_count):
         counted = sum(flow.child_states.values())
         sample = f"; in a sample of {counted:,}" if counted < flow.child_count else ""
-        states = ", ".join(f"{n:,} {state}" for state, n in count_by_label(flow.child_states))
+        states = _listed(count_by_label(flow.child_states))
         yield "children", f"{flow.child_count:,}{sample}: {states}"
+
+
+def _listed(counts: list[tuple[str, int]]) -> str:
+    return ", ".join(f"{number:,} {state}" for state, number in counts)
 
 
 def workflow_sheets(flow: WorkflowDetails) -> Iterator[Sheet]:

@@ -12,10 +12,10 @@ from alkstore_core._state.celery_messages import (
 )
 from alkstore_core._state.frameworks import call_in, framework_of
 from alkstore_core._store.records import ref_of
+from alkstore_core.fleet._matching import parent_in
 from alkstore_core.fleet._search import Cursor, Search
 from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES
-from alkstore_core.support.stored_names import PARENT_HEADER
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:
@@ -74,7 +74,7 @@ async def candidates(
         job, ended_at = found.summary, found.summary.finished_at or 0
         if bound.covers(job.id, ended_at) and _applies(action, found):
             row = found.row if isinstance(found.row, Job) else None
-            queue, parent = sys.intern(job.engine_queue), _parent(found.row)
+            queue, parent = sys.intern(job.engine_queue), parent_in(found.row)
             ref, run_at = job.ref or "", row.run_at if row else None
             facts = (job.state, ended_at, parent, run_at, found.size, bool(job.task_id))
             in_chord = job.task_id and needs_canvas_note(action, _job_of(found.row))
@@ -108,10 +108,6 @@ def _job_of(row: Job | FinishedJob) -> Job:
     return row if isinstance(row, Job) else as_job(row)
 
 
-def _parent(row: Job | FinishedJob) -> str | None:
-    return (_job_of(row).headers or {}).get(PARENT_HEADER)
-
-
 async def descendants(records: Records, parents: dict[str, str | None]) -> list[str]:
     """Return those of the jobs that descend from another of them. `parents` has each one's."""
     found, reader = set[str](), records.reader()
@@ -122,7 +118,7 @@ async def descendants(records: Records, parents: dict[str, str | None]) -> list[
         unread = sorted(set(above.values()).difference(parents))
         for start in range(0, len(unread), BATCH):
             refs = unread[start : start + BATCH]
-            higher |= {ref_of(job): _parent(job) for job in await reader.locate_jobs(refs)}
-            higher |= {job.ref: _parent(job) for job in await reader.get_finished(refs)}
+            higher |= {ref_of(job): parent_in(job) for job in await reader.locate_jobs(refs)}
+            higher |= {job.ref: parent_in(job) for job in await reader.get_finished(refs)}
         above = {ref: next_ for ref, ancestor in above.items() if (next_ := higher.get(ancestor))}
     return [ref for ref in parents if ref in found]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import Text, and_, bindparam, false, func, select
 
@@ -13,6 +13,8 @@ from alkstore_core.sql.tables import PROCESSING, dead_jobs, jobs, records
 from alkstore_core.support.stored_names import CHILD_PREFIX
 
 if TYPE_CHECKING:
+    from sqlalchemy import Select
+
     from alkstore_core.sql.op import Op
 
 _FIRST_INDEX: Final = "000000"
@@ -36,7 +38,9 @@ COUNT_CHILDREN = select(
     _results.scalar_subquery(),
 ).where(has_ref_between(jobs, _first, _last))
 
-_unfinished = select(ref_in(jobs)).where(has_ref_between(jobs, _first, _last), ~_is_expired)
+_unfinished: Select[Any] = select(ref_in(jobs)).where(
+    has_ref_between(jobs, _first, _last), ~_is_expired
+)
 FIRST_UNFINISHED = up_to("limit", _unfinished.order_by(ref_order(jobs)))
 LAST_UNFINISHED = up_to("limit", _unfinished.order_by(ref_order(jobs).desc()))
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import astuple
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from alkstore_core._attempts.exceptions import TaskFailed
 from alkstore_core._state.flows.counting import ChildCounts, Cursor, count, cursor_key
@@ -25,14 +25,18 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 
 
-async def batch(point: Checkpoint, base: str, total: int, check: bool) -> ChildCounts:
-    """Return the counts of the children, or suspend the job until all of them have ended."""
+async def batch(point: Checkpoint, listed: list[Any], check: bool) -> ChildCounts:
+    """Return the counts of the children, or suspend the job until all of them have ended.
+
+    `listed` is the value of `save_calls`.
+    """
+    base, total, task = listed
     earlier = point.workflow.peek(point.key("children")) or point.workflow.peek(point.key("value"))
     if earlier and earlier["kind"] != point.kind:
         point.mismatch(other_kind(earlier["kind"]))
     if not point.has("value"):
         point.resets = ("value",)
-        await _start(point, base, total)
+        await _start(point, base, total, task)
         if await _enqueue(point, base):
             point.park(children=(base, total))
         await _collect(point, base, total)
@@ -55,14 +59,14 @@ def _failure(point: Checkpoint, counts: ChildCounts) -> TaskFailed:
     )
 
 
-async def _start(point: Checkpoint, base: str, total: int) -> None:
+async def _start(point: Checkpoint, base: str, total: int, task: str | None) -> None:
     """Set the cursor to the first page, in the first run and after a redrive."""
     workflow = point.workflow
     again = workflow.saved.get(point.key("again"))
     if point.has("children") and again is None:
         return
     await point.begin()
-    write = point.write("children", base=base, count=total, tasks=[])
+    write = point.write("children", base=base, count=total, tasks=[[task, total]] if task else [])
 
     async def start(records: Records) -> StoredRecord:
         async with records.transaction() as session:
@@ -136,7 +140,8 @@ async def _collect(point: Checkpoint, base: str, total: int) -> None:
     async def have_ended(session: Session) -> bool:
         return await _count(session, base, total, now) == counts
 
-    failed = counts.total - counts.succeeded or {}  # Tools read `{}` as it is meant in a `gather`.
+    # Tools read a `gather` from the same field, where `{}` says that every child has succeeded.
+    failed: object = counts.total - counts.succeeded or {}
     write = point.write("value", base=base, at=[now, 0], counts=astuple(counts), failed=failed)
     await children.save_outcome(point, write, have_ended)
     saved = point.workflow.peek(write.key)

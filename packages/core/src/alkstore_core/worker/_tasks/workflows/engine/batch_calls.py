@@ -12,6 +12,7 @@ import copy
 import inspect
 import json
 from collections.abc import AsyncGenerator, AsyncIterable, Generator, Iterable
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._job_records import layout
@@ -58,7 +59,7 @@ def calls_in(page: StoredRecord) -> list[SavedCall]:
 
 
 def save_calls(function: Callable[..., Any], *args: Any) -> Any:
-    """Save the calls of `function(*args)`, and return their ref prefix and their number.
+    """Save the calls of `function(*args)`, and return their ref prefix, number and task.
 
     This is the step's function, so its name is stored. If `function` is async, return a coroutine.
     """
@@ -79,7 +80,7 @@ async def _save_async(pages: _Pages, calls: Any) -> list[Any]:
     async with contextlib.aclosing(_each(pages.point, calls)) as listed:
         async for given in listed:
             call = children.checked_call(pages.point, given)
-            if await call._source.with_hooks(lambda call=call: pages.add(call)):
+            if await call._source.with_hooks(partial(pages.add, call)):
                 await pages.save()
     return await pages.close()
 
@@ -123,6 +124,7 @@ class _Pages:
         self._total = self._size = 0
         self._page: list[tuple[list[Any], bool]] = []
         self._groups: set[str | None] = set()
+        self._tasks: set[str] = set()
 
     def add(self, call: Call[Any]) -> bool:
         """Add a call, and return whether its page is full."""
@@ -136,6 +138,7 @@ class _Pages:
             self.point.fail(str(error))
         self._page.append((job.dump(), task.at_most_once))
         self._groups.add(job._group)
+        self._tasks.add(call.name)
         self._total += 1
         self._size += len(payload)
         return len(self._page) == PAGE_CALLS or self._size >= PAGE_BYTES
@@ -162,4 +165,6 @@ class _Pages:
         """Store the last page, and return the step's value."""
         if self._page:
             await self.save()
-        return [self._base, self._total]
+        # Tools show a child's task from this, once nothing else is left of the child.
+        only_task = self._tasks.pop() if len(self._tasks) == 1 else None
+        return [self._base, self._total, only_task]
