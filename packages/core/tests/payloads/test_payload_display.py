@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from alkstore_core import CodecError
-from alkstore_core._display.formatting import BODY_LIMIT, laid_out
+from alkstore_core._display.formatting import BODY_LIMIT, laid_out, progress_text
 from alkstore_core.payload import encode_payload
 
 VALUES = st.recursive(
@@ -79,3 +79,8 @@ def test_invalid_json_raises_codec_error(wrong):
     """
     with pytest.raises(CodecError):
         laid_out(wrong.encode())
+
+
+def test_only_complete_work_is_shown_as_100_percent():
+    """A large batch with a few children left is not rounded up."""
+    assert [*map(progress_text, (0, 0.29, 0.9999, 1))] == ["0%", "29%", "99%", "100%"]

@@ -124,3 +124,8 @@ def laid_out(payload: bytes) -> tuple[str, bool]:
         level += part in _OPENING
         last = part
     return "".join(pieces), False
+
+
+def progress_text(progress: float) -> str:
+    """Format a job's progress. Only complete work is 100%."""
+    return f"{min(progress, 0.99) if progress < 1 else 1:.0%}"

@@ -12,7 +12,14 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from alkstore_core import __version__
-from alkstore_core._display.formatting import attempts, frame_text, percent, run_time, since
+from alkstore_core._display.formatting import (
+    attempts,
+    frame_text,
+    percent,
+    progress_text,
+    run_time,
+    since,
+)
 from alkstore_core._display.job_logs import UNFINISHED, numbered
 from alkstore_core._display.states import (
     COUNTS,
@@ -179,6 +186,7 @@ def _environment() -> Environment:
         numbered=numbered,
         children_by_label=children_by_label,
         count_by_label=count_by_label,
+        progress_text=progress_text,
         event_label=event_label,
         needs_canvas_note=needs_canvas_note,
         state_label=state_label,

@@ -12,7 +12,7 @@ from rich.table import Table
 from rich.text import Text
 
 from alkstore_core import JobState
-from alkstore_core._display.formatting import age, attempts, frame_text, since
+from alkstore_core._display.formatting import age, attempts, frame_text, progress_text, since
 from alkstore_core._display.job_logs import read_runs, read_sample
 from alkstore_core._display.states import COUNTS, QUEUE_FILTERS, state_label
 from alkstore_core._state.frameworks import call_in
@@ -301,7 +301,7 @@ def _show_job(
     for title, text in (*own, *chord, *(workflow_fields(flow, status.children) if flow else ())):
         fields.add_row(Text(title, style="dim"), Text(text))
     if status.progress is not None:
-        progress = shown(f"{status.progress:.0%} {status.message or ''}")
+        progress = shown(f"{progress_text(status.progress)} {status.message or ''}")
         fields.add_row(Text("progress", style="dim"), Text(progress))
     show(fields)
     _show_position(sample, now)

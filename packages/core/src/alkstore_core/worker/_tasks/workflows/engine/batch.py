@@ -25,18 +25,18 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 
 
-async def batch(point: Checkpoint, listed: list[Any], check: bool) -> ChildCounts:
+async def batch(point: Checkpoint, listed: dict[str, Any], check: bool) -> ChildCounts:
     """Return the counts of the children, or suspend the job until all of them have ended.
 
     `listed` is the value of `save_calls`.
     """
-    base, total, task = listed
+    base, total = listed["base"], listed["count"]
     earlier = point.workflow.peek(point.key("children")) or point.workflow.peek(point.key("value"))
     if earlier and earlier["kind"] != point.kind:
         point.mismatch(other_kind(earlier["kind"]))
     if not point.has("value"):
         point.resets = ("value",)
-        await _start(point, base, total, task)
+        await _start(point, base, total, listed["task"])
         if await _enqueue(point, base):
             point.park(children=(base, total))
         await _collect(point, base, total)

@@ -59,7 +59,7 @@ def calls_in(page: StoredRecord) -> list[SavedCall]:
 
 
 def save_calls(function: Callable[..., Any], *args: Any) -> Any:
-    """Save the calls of `function(*args)`, and return their ref prefix, number and task.
+    """Save the calls of `function(*args)`, and return their number, task and ref prefix.
 
     This is the step's function, so its name is stored. If `function` is async, return a coroutine.
     """
@@ -76,7 +76,7 @@ def save_calls(function: Callable[..., Any], *args: Any) -> Any:
     return run_blocking(pages.close())
 
 
-async def _save_async(pages: _Pages, calls: Any) -> list[Any]:
+async def _save_async(pages: _Pages, calls: Any) -> dict[str, Any]:
     async with contextlib.aclosing(_each(pages.point, calls)) as listed:
         async for given in listed:
             call = children.checked_call(pages.point, given)
@@ -161,10 +161,10 @@ class _Pages:
             point.workflow.basis.add_records((write,))
         self._page, self._size, self._groups = [], 0, set()
 
-    async def close(self) -> list[Any]:
+    async def close(self) -> dict[str, Any]:
         """Store the last page, and return the step's value."""
         if self._page:
             await self.save()
         # Tools show a child's task from this, once nothing else is left of the child.
         only_task = self._tasks.pop() if len(self._tasks) == 1 else None
-        return [self._base, self._total, only_task]
+        return {"count": self._total, "task": only_task, "base": self._base}
