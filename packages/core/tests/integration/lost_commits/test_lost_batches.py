@@ -2,9 +2,12 @@
 
 import pytest
 from test_lost_checkpoints import assert_starts_over
+from waiting import until
 
 from alkstore_core import ChildCounts, current_job
-from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls
+from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls, children
 
 pytestmark = pytest.mark.slow
 
@@ -56,16 +59,50 @@ async def test_lost_page_of_children(bank, monkeypatch):
 
     async def enqueue_and_fail_over(*args):
         pages.append(args)
-        if len(pages) == 1:
-            await bank.store.queue("child").pause()
-        elif len(pages) == 2:
+        if len(pages) == 2:
             bank.lag()
         elif len(pages) == 4:
             await bank.fail_over_async()
-            await bank.store.queue("child").resume()
+            await Fleet(bank.store).resume("child")
         return await enqueue_page(*args)
 
     monkeypatch.setattr(batch, "_enqueue_page", enqueue_and_fail_over)
+    await Fleet(bank.store).pause("child")
     status = await bank.finish(await declare(bank).enqueue())
-    assert (status.state, status.children) == ("succeeded", ChildCounts(5, 5))
+    assert (status.state, status.errors, status.children) == ("succeeded", (), ChildCounts(5, 5))
     assert sorted(bank.ledger()) == list("01234")
+
+
+async def test_lost_successes_of_children(bank, loses, monkeypatch):
+    """Counts are not saved if the failover has lost the successes that were counted."""
+    save_outcome, enqueue = children.save_outcome, batch._enqueue
+
+    async def save_after_failover(*args):
+        if not bank.has_failed_over:
+            await bank.fail_over_async()
+        await save_outcome(*args)
+
+    @bank.task()
+    async def child():
+        await bank.book("debit")
+
+    @bank.app.workflow(keep_result=60)
+    async def parent():
+        await current_job().batch("rows", lambda: [child.bind()])
+        await current_job().step("credit", bank.book, "credit")
+
+    async def enqueue_and_wait(point, base):
+        """Let the child succeed during the parent's first run, as beside a running branch."""
+        await enqueue(point, base)
+        if not bank.runs:
+            bank.runs += 1
+            bank.lag()
+            await Fleet(bank.store).resume("child")
+            await until(lambda: Records(bank.store).read_all("child/"))
+        return False
+
+    monkeypatch.setattr(batch, "_enqueue", enqueue_and_wait)
+    monkeypatch.setattr(children, "save_outcome", save_after_failover)
+    await Fleet(bank.store).pause("child")
+    await assert_starts_over(bank, await parent.enqueue(), loses)
+    assert bank.ledger() == ["debit", "credit"]

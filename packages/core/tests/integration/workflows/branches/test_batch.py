@@ -6,16 +6,16 @@ from collections import Counter
 
 import pytest
 from attrs import evolve
-from flow_rig import error_of, leftovers, on_memory, redrive, settle, start, stored_job
+from flow_rig import OnMemory, error_of, leftovers, on_memory, redrive, settle, start, stored_job
 from task_rig import OnEveryEngine, reaches, running
 
-from alkstore_core import App, ChildCounts, InvalidArgument, TaskFailed, current_job
+from alkstore_core import App, ChildCounts, Fail, InvalidArgument, TaskFailed, current_job
 from alkstore_core._job_records import layout
 from alkstore_core._job_records.outcomes import child_result_records
 from alkstore_core._state.flows import cancelling, counting, resuming
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls
+from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls, children
 from alkstore_mem.testing import drain
 
 
@@ -265,6 +265,23 @@ class TestFailures(OnEveryEngine):
         assert await counts_of(ref) == ChildCounts(10, 9, 1)
 
     @on_memory
+    async def test_a_workflow_that_dies_of_its_counts_repeats_the_failed(
+        self, app, store, rows, broken
+    ):
+        """Without `check`, a redrive still restarts them if no other checkpoint has followed."""
+        broken.add(4)
+
+        async def flow(job):
+            if (await job.batch("rows", rows, check=False)).failed:
+                raise Fail("too many")
+
+        ref = await start(app, flow)
+        broken.clear()
+        await redrive(store, ref)
+        await drain(app)
+        assert await reaches(ref, state="succeeded", children=ChildCounts(10, 10))
+
+    @on_memory
     async def test_a_redrive_replaces_a_cancelled_child(self, app, store, rows, child, calls):
         """A child that is gone is enqueued again from its saved call."""
         ref = await start(app, batch_of(rows, 5, 4), advance=False)
@@ -460,7 +477,8 @@ class TestInterruptions(OnEveryEngine):
         assert await counts_of(app.ref(ref.id)) == ChildCounts(10, cancelled=10)
 
     @on_memory
-    async def test_a_cancel_stops_an_endless_function(self, app, child):
+    @pytest.mark.parametrize("state", ["cancelled", "failed"])
+    async def test_a_cancel_or_timeout_stops_an_endless_function(self, app, child, clock, state):
         """A plain function is not interrupted, so the step checks between its pages."""
         began, loop = asyncio.Event(), asyncio.get_running_loop()
 
@@ -469,11 +487,12 @@ class TestInterruptions(OnEveryEngine):
             while True:
                 yield child.bind(1)
 
-        ref = await app.task(lambda: current_job().batch_sync("a", rows), name="flow").enqueue()
+        declare = app.task(name="flow", timeout=30, max_attempts=1)
+        ref = await declare(lambda: current_job().batch_sync("a", rows)).enqueue()
         async with running(app):
             await began.wait()
-            await ref.cancel()
-            assert await reaches(ref, state="cancelled")
+            await (ref.cancel() if state == "cancelled" else clock.advance(31))
+            assert await reaches(ref, state=state)
 
     @on_memory
     async def test_a_cancel_stops_a_plain_workflow_between_pages(self, app, rows, monkeypatch):
@@ -542,3 +561,88 @@ class TestCancelling(OnEveryEngine):
         await settle(app)
         assert await ref.result() == 5
         assert sorted(calls) == list(range(5))
+
+    @on_memory
+    async def test_a_cancel_adds_no_counts_of_an_earlier_branch(self, app, rows):
+        """Only the children that the job was waiting for are in its final counts."""
+
+        @app.workflow
+        async def parent() -> None:
+            job = current_job()
+            await job.parallel(
+                "both", lambda: job.batch("a", rows, 3), lambda: job.batch("b", rows, 2, 0)
+            )
+
+        ref = await parent.enqueue()
+        await drain(app)
+        await ref.cancel()
+        assert await counts_of(ref) == ChildCounts(2, cancelled=2)
+
+    async def test_a_running_child_is_pending_and_is_only_asked_to_stop(
+        self, app, store, child, clock
+    ):
+        """It does not count as expired while it runs, and the cancel does not delete it."""
+        parent = app.task(lambda: current_job().batch_sync("a", lambda: calls), name="parent")
+        calls = [child.using(expires=5).bind(0), *[child.using(delay=100).bind(1)] * 3]
+        ref = await parent.enqueue()
+        await drain(parent)
+        claimed = await store.queue("child").claim_one("worker")
+        await clock.advance(10)
+        assert await counts_of(ref) == ChildCounts(4, pending=4)
+        await ref.cancel()
+        assert [job.id for job in await store.queue("child").jobs()] == [claimed.job.id]
+
+    @on_memory
+    @pytest.mark.parametrize("size", [2, 100])
+    async def test_a_cancel_reaches_a_page_that_commits_during_it(
+        self, app, store, rows, monkeypatch, size
+    ):
+        """A run that had found its job enqueues a page after the cancel has read the cursor."""
+        next_portions, late = cancelling.next_portions, []
+
+        async def stop(_):
+            raise InvalidArgument("refused")
+
+        async def with_late_page(session, fan_outs, size):
+            portions = await next_portions(session, fan_outs, size)
+            if not late:
+                late.append(base := portions[0].fan_out.version)
+                await batch._enqueue_page(ref.id, base, records.runtime.pacer(), records)
+            return portions
+
+        interrupt_page(monkeypatch, 2, stop)
+        ref, records = await start(app, batch_of(rows, 10, 0), advance=False), Records(store)
+        await redrive(store, ref)
+        monkeypatch.setattr(cancelling, "BATCH", size)
+        monkeypatch.setattr(cancelling, "next_portions", with_late_page)
+        monkeypatch.setattr(children, "has_job", lambda *_: asyncio.sleep(0, result=True))
+        await ref.cancel()
+        assert late
+        assert await store.queues() == []
+
+
+class TestCountingRaces(OnMemory):
+    """A status whose reads overlap the parent's writes."""
+
+    async def test_the_batch_ends_between_two_reads(self, app, rows, monkeypatch):
+        """The children whose results it has just deleted do not count as cancelled."""
+        ref, count = await start(app, batch_of(rows, 4, 3), advance=False), counting.count
+
+        async def count_after_the_end(*args):
+            monkeypatch.setattr(counting, "count", count)
+            await settle(app)
+            return await count(*args)
+
+        monkeypatch.setattr(counting, "count", count_after_the_end)
+        assert await counts_of(ref) == ChildCounts(4, 4)
+
+    @pytest.mark.parametrize(
+        ("enqueued", "found", "expected"),
+        [
+            (3, (5, 0, 1), ChildCounts(9, 1, pending=8)),
+            (9, (1, 0, 9), ChildCounts(9, 8, pending=1)),
+        ],
+    )
+    def test_rows_that_disagree_with_the_cursor(self, enqueued, found, expected):
+        """Neither a newer page nor the result of a child that still exists hides pending work."""
+        assert counting._counts(counting.Cursor(9, enqueued, enqueued), *found) == expected

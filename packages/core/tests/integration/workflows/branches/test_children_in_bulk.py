@@ -4,10 +4,10 @@ import pytest
 from flow_rig import on_memory, start
 from task_rig import OnEveryEngine
 
-from alkstore_core import App, current_job
+from alkstore_core import App, ChildCounts, current_job
 from alkstore_core._job_records import layout
 from alkstore_core._state.flows import resuming
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker._loop.jobs import completer
 from alkstore_mem.testing import drain
@@ -38,6 +38,15 @@ class TestBulk(OnEveryEngine):
                 await store.queue("child").cancel(job.id)
             assert not await resuming.unfinished(records, {base: 120}, await store.now(), hints)
         assert len(read) < 10 or url == "mem:"
+
+    async def test_the_unset_fields_of_a_result_are_not_counted(self, app, store, child):
+        """They are in a second record, in the same range of keys."""
+        calls = [child.using(delay=100 * bool(number)).bind(number) for number in range(120)]
+        ref = await start(app, lambda job: job.gather("all", calls), advance=False)
+        (result,) = await Records(store).read_all("child/")
+        await Records(store).reader().put_records([record(result.key + layout.UNSET_SUFFIX, {})])
+        await store.queue("child").cancel((await store.queue("child").jobs())[0].id)
+        assert (await ref.status()).children == ChildCounts(120, 1, 0, 1, 118)
 
     @on_memory
     async def test_one_commit_asks_once_for_each_parent(self, store, monkeypatch):
