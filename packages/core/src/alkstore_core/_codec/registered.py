@@ -27,10 +27,11 @@ def hooks_of(kind: type) -> TypeHooks | None:
 
 def is_same_value(sent: Any, received: Any) -> bool:
     """Compare a value that has hooks with its decoded copy."""
-    kind: Any = type(sent)
+    kind = type(sent)
     if kind is not type(received):  # A model of pydantic 1 equals any other with its fields.
         return False
-    if kind.__eq__ is not object.__eq__ and isinstance(is_equal := sent == received, bool):
+    has_own_eq = any("__eq__" in vars(base) for base in kind.__mro__[:-1])
+    if has_own_eq and isinstance(is_equal := sent == received, bool):
         return is_equal
     # `==` compares identity, or returns an array. Only the stored forms can be compared.
     hooks = hooks_of(kind)
