@@ -234,7 +234,7 @@ class TestUndeclaredChanges:
 
         await site.start(body, max_attempts=1)
         status = await site.go()
-        assert (status.state, status.last_error) == ("failed", "away")
+        assert (status.state, status.last_error) == ("failed", "away: DatabaseError: down")
 
     async def test_removed_winner_of_a_race_holds_the_job(self, site):
         """A deploy removes the branch that has won a race. The job is held, and the reason names
