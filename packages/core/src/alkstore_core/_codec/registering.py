@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._codec.decoding import is_registered, lacks_support
-from alkstore_core._codec.encoding import forget_hooks
 from alkstore_core._codec.registered import REGISTERED, TypeHooks
 
 if TYPE_CHECKING:
@@ -42,4 +41,3 @@ def register_type(
             "depend on its form; if one of its fields is not supported, register that field's class"
         )
     REGISTERED[kind] = TypeHooks(unstructure, structure)
-    forget_hooks()
