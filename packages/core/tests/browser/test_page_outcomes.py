@@ -15,8 +15,10 @@ from zoneinfo import ZoneInfo
 
 import pytest
 from browsing import bury, press, text, wait
+from click.testing import CliRunner
 
 from alkstore_core import App, StopToken, current_job
+from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 
 TICKED = "return [...document.querySelectorAll('.pick :checked')].map(box => box.ariaLabel)"
@@ -111,21 +113,20 @@ def test_a_stopped_consumer_is_listed_and_cannot_be_removed(served, visit, tmp_p
     (tmp_path / "shop.py").write_text(CONSUMERS)
     orders, program = served.store.stream("orders"), Path(sys.executable).with_name("alkstore")
     offsets = served.do(orders.publish_many(range(4)))
-    where = {"cwd": tmp_path, "env": os.environ | {"ALKSTORE_URL": f"sqlite:///{tmp_path}/app.db"}}
-    run = partial(subprocess.run, capture_output=True, text=True, check=False, **where)
-    with subprocess.Popen([program, "worker", "shop:app"], **where) as worker:
+    env = os.environ | {"ALKSTORE_URL": f"sqlite:///{tmp_path}/app.db"}
+    run = partial(CliRunner().invoke, root, env=env)
+    with subprocess.Popen([program, "worker", "shop:app"], cwd=tmp_path, env=env) as worker:
         try:
             browser = visit("workers")
             wait(browser, lambda b: text(b, "#workers").count("consumer of orders") == 2)
             wait(browser, lambda _: served.do(orders.get_offset("billing")) == offsets[1])
             press(browser, "#workers [href$=billing]")
             wait(browser, lambda b: text(b, "#fields dd").startswith("stopped"))
-            wait(browser, lambda _: len(served.do(served.store.locks())) == 1)
+            wait(browser, lambda _: "billing" not in str(served.do(served.store.locks())))
             press(browser, "[data-key=remove]")
             assert "is still declared in" in text(browser, ".failure")
-            assert re.search("orders +billing", run([program, "workers"]).stdout)
-            refused = run([program, "stream", "remove", "orders", "billing", "--yes"])
-            assert "is still declared in" in refused.stderr
+            assert re.search("orders +billing", run("workers").output)
+            assert "is still declared in" in run("stream remove orders billing --yes").output
         finally:
             worker.terminate()
     assert served.do(orders.get_offset("billing")) == offsets[1]

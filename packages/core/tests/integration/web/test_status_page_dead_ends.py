@@ -144,7 +144,7 @@ async def test_children_have_numbers_and_arguments(store, page):
     ref = await album.enqueue()
     await app.run(burst=True, signals=False)
     shown = await page.get(f"/job?ref={ref.id}&after=1")
-    assert re.search(r'resize child 3(, job \d+)? succeeded {"photo": "c"}', shown)
+    assert 'resize child 3 succeeded {"photo": "c"}' in shown
     assert "keep_result" in shown
 
 

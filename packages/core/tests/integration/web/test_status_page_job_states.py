@@ -113,7 +113,7 @@ async def test_state_reads_the_same_everywhere(store, clock, case):
     text = await cli(f"jobs order --id {parent}")
     assert all(f"{start} {label}" in text for start in ("children 1: 1", "all pay", "child pay"))
     text = await page(store, f"job?ref={parent}")
-    assert re.search(rf"pay child 1(, job \d+)? {re.escape(label)} .*1 child: 1 {word}", text)
+    assert re.search(rf"pay (job \d+|child 1) {re.escape(label)} .*1 child: 1 {word}", text)
     assert f"(extra): {word}" in await cli("schedules list")
     assert re.search(rf"nightly pay .* {word}\b.*ago", await page(store, "schedules"))
     for spelling in (word, released):

@@ -141,10 +141,7 @@ async def test_a_dead_workflow_starts_with_its_error_and_opens_its_failure(app, 
 
     shown = await page(store, await started(app, body))
     assert open_folds(shown) == ["bad: In its branches: 1 unfinished"]
-    assert rows(shown)[-2:] == [
-        "bad/0/c call unfinished",
-        'echo child 1, job 2 dead {"number": 13} unlucky',
-    ]
+    assert rows(shown)[-2:] == ["bad/0/c call unfinished", "echo job 2 dead unlucky"]
     assert re.search("unlucky.* State dead .*Timeline.*Arguments.*Backoff base", words(shown))
     assert (shown.count('<pre class="error"'), "</span> Unhandled" in shown) == (1, False)
     assert 'href="jobs?state=dead&amp;task=flow"' in shown

@@ -87,7 +87,7 @@ def _show_workers(found: Sequence[WorkerInfo], named: Named, now: int) -> None:
             (until(worker.seen_at, now) if worker.seen_at < now else "now") + _silence(worker, now),
             "-" if worker.succeeded is None else count(worker.succeeded),
             "-" if worker.failed is None else count(worker.failed),
-            _loads(worker.queues) or "-",
+            _loads(worker.queues),
         )
         for worker in found
     ]
