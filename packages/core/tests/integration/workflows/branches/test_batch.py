@@ -15,6 +15,7 @@ from alkstore_core._job_records.outcomes import child_result_records
 from alkstore_core._state.flows import cancelling, counting, resuming
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.fleet import Fleet
+from alkstore_core.support.stored_names import DEATH_PREFIX
 from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls, children
 from alkstore_mem.testing import drain
 
@@ -451,9 +452,9 @@ class TestInterruptions(OnEveryEngine):
         assert overlaps
         assert sorted(calls) == list(range(10))
 
-    @pytest.mark.parametrize("has_cancelled_children", [False, True])
+    @pytest.mark.parametrize(("page", "is_cleaned_up"), [(3, False), (1, True)])
     async def test_a_deleted_job_enqueues_no_more(
-        self, app, store, rows, calls, monkeypatch, has_cancelled_children
+        self, app, store, rows, monkeypatch, page, is_cleaned_up
     ):
         """The run stops at its next page, and the children that it had enqueued are cancelled."""
         went_on = []
@@ -461,20 +462,51 @@ class TestInterruptions(OnEveryEngine):
         async def delete(records):
             (job,) = await store.queue("flow").jobs()
             await store.queue("flow").cancel(job.id)
-            if has_cancelled_children:
+            if is_cleaned_up:
                 await cancelling.cancel_descendants(records, [ref_of(job)])
-            else:
-                went_on.append(len(await store.queue("child").jobs()))
 
         async def flow(job):
-            await job.batch("rows", rows, 10, 0, check=False)
-            went_on.append("after the batch")
+            went_on.append(await job.batch("rows", rows, 10, 0, check=False))
 
-        interrupt_page(monkeypatch, 3, delete)
+        interrupt_page(monkeypatch, page, delete)
+        interrupt_page(monkeypatch, page + 1, lambda _: asyncio.sleep(0, went_on.append("page")))
         ref = await start(app, flow, advance=False)
-        assert (calls, went_on) == ([], [] if has_cancelled_children else [6])
+        assert went_on == []
         assert await store.queues() == []
         assert await counts_of(app.ref(ref.id)) == ChildCounts(10, cancelled=10)
+
+    @on_memory
+    async def test_a_redrive_starts_the_one_start_children_that_were_not_enqueued(
+        self, app, store, calls, monkeypatch
+    ):
+        """`at_most_once` keeps only those from starting that may have started before."""
+        pay = app.task(lambda number: calls.append(number) or 0, name="pay", at_most_once=True)
+
+        async def refuse(_):
+            raise InvalidArgument("refused")
+
+        interrupt_page(monkeypatch, 2, refuse)
+        ref = await start(app, batch_of(lambda: map(pay.bind, range(7))))
+        await redrive(store, ref)
+        await drain(app)
+        assert sorted(calls) == list(range(7))
+
+    @on_memory
+    async def test_a_redrive_replaces_a_child_that_died_while_it_was_stopped(
+        self, app, store, rows, calls, broken
+    ):
+        """Its cancel is completed first, and then it starts again like any cancelled child."""
+        broken.add(0)
+        ref = await start(app, batch_of(rows, 1))
+        (dead,) = await Fleet(store).search(parent=ref.id)
+        await Records(store).discard(
+            [(each.key, each.version) for each in await Records(store).read_all(DEATH_PREFIX)]
+        )
+        await cancelling.request_stop(Records(store).reader(), [dead.ref])
+        broken.clear()
+        await redrive(store, ref)
+        await drain(app)
+        assert calls == [0, 0]
 
     @on_memory
     @pytest.mark.parametrize("state", ["cancelled", "failed"])

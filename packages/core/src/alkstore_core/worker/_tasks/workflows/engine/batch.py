@@ -88,7 +88,6 @@ async def _enqueue(point: Checkpoint, base: str) -> bool:
     pacer, has_sent = point.store._runtime.pacer(), False  # noqa: SLF001 - internal to core.
     while True:
         point.workflow.stop_if_interrupted()
-        await point.check_claim()
         match await point.on_store(partial(_enqueue_page, point.ref, base, pacer)):
             case "sent":
                 has_sent = True
