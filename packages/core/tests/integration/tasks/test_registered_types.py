@@ -6,6 +6,7 @@ from dataclasses import dataclass, make_dataclass
 from typing import Literal, Protocol, TypedDict
 from uuid import UUID
 
+import pydantic
 import pytest
 from task_rig import url_for
 
@@ -237,6 +238,7 @@ class Tree:
     [
         *(("Undefined", 1), (Sized, [1]), (Hashable, 1), (Iterable[int], [1]), (Opaque | int, 1)),
         *((Literal["a"], "a"), (Row, {"id": 1}), (Tree, Tree([])), (None, None)),
+        (pydantic.HttpUrl, "https://example.org"),
     ],
 )
 def test_an_annotation_that_works_is_accepted_in_silence(annotation, value, caplog):

@@ -31,6 +31,8 @@ def _in_member(member: Any, seen: frozenset[type]) -> type | None:
     kind = class_of(member)
     if kind is object or kind in seen or is_pydantic(kind) or Protocol in kind.__bases__:
         return None
+    if hasattr(kind, "__get_pydantic_core_schema__"):  # Text stands for `EmailStr` or `HttpUrl`.
+        return None
     if (fields := fields_of(kind)) is not None:
         parts, seen = [], seen | {kind}
         required = {each.name for each in fields if each.init and each.required}
