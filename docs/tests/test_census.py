@@ -66,7 +66,7 @@ async def test_demo_counts_correctly_despite_a_killed_worker(engine, tmp_path, r
     assert 2 == killed.count("Reading 3 files of")
     assert "Added 9 lines to the totals" in killed
     assert "An earlier attempt has already added these files" in killed
-    assert re.search(r"list step done .*count_files child succeeded .*publish \w+ done", workflow)
+    assert re.search(r"list step done .*count_files child 1 succeeded .*publish \w+ done", workflow)
 
 
 def test_demo_fails_without_its_guard_against_double_counting(tmp_path):

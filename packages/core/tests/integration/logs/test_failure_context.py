@@ -2,7 +2,9 @@
 
 import asyncio
 import contextlib
+import gc
 import logging
+import weakref
 from contextvars import ContextVar
 
 import pytest
@@ -136,3 +138,21 @@ async def test_handlers_and_consumers(store, caplog, source, kind, sets):
     *warnings, error = told(caplog)
     assert error[1:] == ("req", True)
     assert warnings == ([] if source == "stream" else [("job.failed", "req", False)])
+
+
+async def test_a_finished_job_frees_its_context():
+    """What a hook has set is freed after a success, without waiting for a garbage collection."""
+    values = weakref.WeakSet()
+
+    def hook(_):
+        values.add(value := asyncio.Event())
+        return set_to(request_id, value)
+
+    async def succeed(_: int) -> None: ...
+
+    gc.disable()
+    try:
+        await run_task(succeed, {"around": [hook]})
+        assert not values
+    finally:
+        gc.enable()
