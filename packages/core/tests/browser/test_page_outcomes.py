@@ -4,13 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import os
 import re
-import subprocess
-import sys
 from datetime import UTC, datetime, timedelta
 from functools import partial
-from pathlib import Path
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -18,23 +14,12 @@ from browsing import bury, press, text, wait
 from click.testing import CliRunner
 
 from alkstore_core import App, StopToken, current_job
+from alkstore_core._app.activity import Activity
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
+from alkstore_core.worker import Consumer, run
 
 TICKED = "return [...document.querySelectorAll('.pick :checked')].map(box => box.ariaLabel)"
-
-CONSUMERS = """
-from alkstore_core import App
-
-app = App()
-
-@app.consumer("orders", "billing", max_attempts=1)
-async def billing(number: int) -> None:
-    assert number < 2
-
-@app.consumer("orders", "audit")
-async def audit(number: int) -> None: ...
-"""
 
 
 @pytest.fixture(params=[True, False], ids=["scripts", "no scripts"])
@@ -62,10 +47,10 @@ def go_back(browser):
 
 
 @contextlib.contextmanager
-def working(served, app):
-    """Run an App's worker on the server's event loop."""
+def working(served, serve):
+    """Run a worker on the server's event loop."""
     stop = StopToken()
-    worker = asyncio.run_coroutine_threadsafe(app.run(stop=stop, signals=False), served.loop)
+    worker = asyncio.run_coroutine_threadsafe(serve(stop=stop, signals=False), served.loop)
     try:
         yield
     finally:
@@ -106,31 +91,39 @@ def test_back_ticks_no_other_dead_jobs(served, visit, restored):
     assert not browser.find_element("name", "sure").is_selected()
 
 
-def test_a_stopped_consumer_is_listed_and_cannot_be_removed(served, visit, tmp_path):
+def test_a_stopped_consumer_is_listed_and_cannot_be_removed(served, visit, tmp_path, monkeypatch):
     """The page and the command list a worker that has only consumers. While it lives, neither
     removes one that has stopped at an event.
     """
-    (tmp_path / "shop.py").write_text(CONSUMERS)
-    orders, program = served.store.stream("orders"), Path(sys.executable).with_name("alkstore")
+    monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.REPORT_S", 0.05)
+    store, orders = served.store, served.store.stream("orders")
     offsets = served.do(orders.publish_many(range(4)))
-    env = os.environ | {"ALKSTORE_URL": f"sqlite:///{tmp_path}/app.db"}
-    run = partial(CliRunner().invoke, root, env=env)
-    with subprocess.Popen([program, "worker", "shop:app"], cwd=tmp_path, env=env) as worker:
-        try:
-            browser = visit("workers")
-            wait(browser, lambda b: text(b, "#workers").count("consumer of orders") == 2)
-            wait(browser, lambda _: served.do(orders.get_offset("billing")) == offsets[1])
-            press(browser, "#workers [href$=billing]")
-            wait(browser, lambda b: text(b, "#fields dd").startswith("stopped"))
-            wait(browser, lambda _: "billing" not in str(served.do(served.store.locks())))
-            press(browser, "[data-key=remove]")
-            assert "is still declared in" in text(browser, ".failure")
-            assert re.search("orders +billing", run("workers").output)
-            assert "is still declared in" in run("stream remove orders billing --yes").output
-        finally:
-            worker.terminate()
+    cli = partial(CliRunner().invoke, root, env={"ALKSTORE_URL": f"sqlite:///{tmp_path}/app.db"})
+
+    async def bill(number: int) -> None:
+        assert number < 2
+
+    async def audit(number: int) -> None: ...
+
+    async def serve(**options):
+        billing = Consumer(store, orders, "billing", bill, max_attempts=1)
+        consumers = [billing, Consumer(store, orders, "audit", audit)]
+        Activity(consumers, None).outlast_poisoned_events()  # As `alkstore worker` does.
+        await run(*consumers, **options)
+
+    with working(served, serve):
+        browser = visit("workers")
+        wait(browser, lambda b: text(b, "#workers").count("consumer of orders") == 2)
+        wait(browser, lambda _: served.do(orders.get_offset("billing")) == offsets[1])
+        press(browser, "#workers [href$=billing]")
+        wait(browser, lambda b: text(b, "#fields dd").startswith("stopped"))
+        wait(browser, lambda _: "billing" not in str(served.do(store.locks())))
+        press(browser, "[data-key=remove]")
+        assert "is still declared in" in text(browser, ".failure")
+        assert re.search("orders +billing", cli("workers").output)
+        assert "is still declared in" in cli("stream remove orders billing --yes").output
     assert served.do(orders.get_offset("billing")) == offsets[1]
-    assert served.do(Fleet(served.store).remove_consumer("orders", "billing"))
+    assert served.do(Fleet(store).remove_consumer("orders", "billing"))
 
 
 def test_every_time_without_an_offset_is_local(served, visit):
@@ -196,7 +189,7 @@ def test_an_open_page_says_that_its_workflow_has_ended(served, visit):
         await current_job().wait_for("approved")
 
     ref = served.do(approval.enqueue())
-    with working(served, app):
+    with working(served, app.run):
         browser = visit(f"job?ref={ref.id}")
         wait(browser, lambda b: "waiting for signal" in text(b, "#reason"))
         served.do(ref.signal("approved"))
