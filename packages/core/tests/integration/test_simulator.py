@@ -49,6 +49,7 @@ def simulate(*arguments, module="simulator", status=0, **environment):
         ("mem", 116, 1, "--always last_cancels"),  # A job dies in a worker that is stopping.
         ("mem", 482, 1, "--failovers --bursts --always groups"),  # A worker claims a job thrice.
         ("mem", 24, 3, "--always late_threads blocked_loops"),
+        ("mem", 0, 3, "--always batches --failovers"),
         ("mem", 15, 2, "--consumers --always blocked_loops"),
         ("sqlite", 0, 1, EPISODES),
         pytest.param("postgres", 0, 1, EPISODES, marks=pytest.mark.repeat),

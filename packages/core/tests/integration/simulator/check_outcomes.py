@@ -103,8 +103,12 @@ def _children(workflow, name, seen, _run):
         for n in range(len(tasks))
     ]
     may_fail = [_may_fail(workflow, *each) for each in zip(children, tasks, strict=True)]
+    if seen.failed and ": calls' failed" in seen.value:
+        return ONE_START not in seen.value and "its function cannot fail"
     if seen.failed:
         return not any(may_fail) and "no child failed"
+    if node.get("batch"):
+        return _batch(workflow, children, may_fail, seen.value)
     values = [seen.value] if node.get("style") == "call" and tasks else seen.value
     for jobs, task, value, is_fragile in zip(children, tasks, values, may_fail, strict=True):
         returned = [run.value for job in jobs for run in job.runs if run.ending == "returned"]
@@ -113,6 +117,17 @@ def _children(workflow, name, seen, _run):
         if len(jobs) > 1 and not workflow.job.was_redriven(0, math.inf):
             return f"it started {task} {len(jobs)} times"
     return None
+
+
+def _batch(workflow, children, may_fail, values):
+    """Each child counts once, and as a success only if it has returned."""
+    runs = [[run for job in jobs for run in job.runs] for jobs in children]
+    returned = sum(any(run.ending == "returned" for run in each) for each in runs)
+    least = may_fail.count(False)
+    if len(values) != len(children) or not least <= values.count(None) <= returned:
+        return f"{returned} of {len(children)} children returned, and {least} cannot have failed"
+    is_repeated = any(len(jobs) > 1 for jobs in children)
+    return is_repeated and not workflow.job.was_redriven(0, math.inf) and "it started a child twice"
 
 
 def _may_fail(workflow, jobs, task):

@@ -190,12 +190,29 @@ def _status(history, job, claims):
     if last is history.claims[job.id][-1] and "expired" not in job.error:
         yield "attempts", status.attempts, last.row.attempts
     reports = any(find(history.body(job), call.name).get("progress") for call in job.calls)
-    yield "progress", status.progress, 0.5 if reports else None
+    counts = status.children
+    share = (counts.total - counts.pending) / counts.total if counts and counts.total else None
+    yield "progress", status.progress, 0.5 if reports else share
+    yield from _children(history, job, counts)
     yield "tracebacks", all(each.traceback for each in status.errors), True
     if not (job.was_redriven(0, math.inf) or any(run.is_disturbed for run in job.runs)):
         failures = sum(each.action in {"retry", "dead"} for each in claims)
         failures += sum(call.has_failed and call.name in call.run.entered for call in job.calls)
         yield "errors", min(len(status.errors), 20), min(failures, 20)
+
+
+def _children(history, job, counts):
+    """The status of a job that has finished its only `gather` or `batch` has those counts."""
+    body, run = history.body(job), job.runs[-1]
+    entered = {name for each in job.runs for name in each.entered}
+    names = [name for name in entered if find(body, name).get("style") in {"gather", "collect"}]
+    names = [name for name in names if find(body, name)["do"] == "children"]
+    if not names:
+        yield "children", counts, None
+    elif len(names) == 1 and (seen := run.seen.get(names[0])) and not seen.failed:
+        succeeded = sum(not isinstance(value, str) for value in seen.value)
+        found = counts and (counts.total, counts.succeeded, counts.pending)
+        yield "children", found, (len(seen.value), succeeded, 0)
 
 
 def _attempts(history, claims, events):
@@ -225,6 +242,7 @@ def _checkpoints(history, job, events):
     for name, seen in run.seen.items() if not history.went_back else ():
         node, stored = find(history.body(job), name), stored_name(history.body(job), name)
         own = [each for each in events if each.name == stored and each.state != "excused"]
+        own = [each for each in own if each.kind != "child"]
         if name not in run.entered or has_failure(seen):
             continue
         state = "received" if node["do"] == "wait" else "done"

@@ -21,6 +21,7 @@ from alkstore_core._policy import backoff
 from alkstore_core.worker._loop.jobs import isolation
 from alkstore_core.worker._loop.reporting import watchdog
 from alkstore_core.worker._tasks.workflows import versions
+from alkstore_core.worker._tasks.workflows.engine import batch_calls
 
 from . import stand_in, threads
 from .loop import PROCESS
@@ -56,6 +57,7 @@ def _install():
     # These are the locks on which a plain function waits for the event loop.
     calls.Lock = threading._allocate_lock = threads.new_lock
     stand_in.install()
+    batch_calls.PAGE_CALLS = 2
     isolation._lines = _PerProcess()
     watchdog._Watchdog._run = lambda _: None  # It would wake the loop at real times.
     versions._process_version = lambda _pid: f"{versions.PROCESS_PREFIX}{PROCESS.get().number}"

@@ -7,9 +7,13 @@ episode has a random stream of its own, so the rest of a seed's scenario is the 
 import random
 
 from .engine import OUTAGES
+from .model import walk
 from .programs import Programs
 
-EPISODES = ("at_most_once", "last_cancels", "executor_calls", "late_threads", "second_tries")
+EPISODES = (
+    *("at_most_once", "last_cancels", "executor_calls", "late_threads", "second_tries"),
+    "batches",
+)
 SHARE = 0.25
 """The share of the seeds that have each kind."""
 FIRST_SEED = 10_000
@@ -140,6 +144,34 @@ class _Episode:
             tx = rng.choice([{}, {"tx": "commit"}, {"tx": "rollback"}])
             events += [{"do": "cancel", "job": key, "running": True, "passes_tx": True, **tx}]
         return self._allowed(events[:-1])
+
+    def batches(self):
+        """Turn gathers into batches, and disturb one between its pages, cancel it or redrive it."""
+        rng, tasks, events = self._rng, self._scenario["tasks"], []
+        for node in (node for task in tasks.values() for node, _ in walk(task["body"])):
+            if node["do"] == "children" and node["style"] != "call" and rng.random() < 0.7:
+                node["batch"] = True
+        self._add("row", [0, 0.1, 1.5], max_attempts=rng.randint(1, 3))
+        broken = {"do": "work", "name": "work1", "fails": "broken", "error": "fail"}
+        tasks["bad_row"] = {"options": {}, "body": [broken]}
+        rows = rng.choices(["row", "bad_row"], [6, 1], k=rng.randint(3, 8))
+        node = {"do": "children", "name": "children1", "batch": True, "tasks": rows}
+        body = [
+            node | {"style": rng.choice(["gather", "collect"])},
+            {"do": "step", "name": "step2"},
+        ]
+        tasks["bulk"] = {"options": {"visibility_timeout": 6}, "body": body}
+        tasks["bulk"] |= rng.choice([{}, {"strict": [1, 2]}, {"plain": True}])
+        for key in ("b0", "b1"):
+            trap = self._fault("trap") | {"tag": "write", "everywhere": True}
+            trap |= {"writes": rng.randint(1, 14), "when": rng.choice(["before", "after"])}
+            trap["effect"] = rng.choice(["error", "kill", "freeze", "outage"])
+            events += [trap] * (rng.random() < 0.7) + [
+                {"do": "enqueue", "job": key, "task": "bulk"}
+            ]
+            cancel = {"do": "cancel", "job": key, "after": rng.choice([0, 0.02, 0.1, 1])}
+            events.append(rng.choice([cancel, cancel | {"child": 1}, {"do": "wait", "after": 3}]))
+        return self._allowed([*events, {"do": "redrive", "after": rng.choice([1, 8])}])
 
     def _add(self, name, durations, **options):
         task = self._scenario["tasks"][name] = self._programs.task(is_workflow=False)

@@ -18,6 +18,7 @@ from alkstore_core.worker._loop.streams.dispatch import EventCalls
 from alkstore_core.worker._loop.streams.leases import Lease
 from alkstore_core.worker._tasks.execution.at_most_once import mark_start, reject_wait
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
+from alkstore_core.worker._tasks.workflows.engine import batch
 from alkstore_core.worker._tasks.workflows.engine.children import _collect
 from alkstore_core.worker._tasks.workflows.engine.step_calls import StepCall
 
@@ -28,7 +29,7 @@ from .simulation import simulate
 
 _ONCE, _LAST = "--always at_most_once", "--always last_cancels"
 _TALK, _CALLS = f"--conversations {_LAST}", "--always executor_calls"
-_LATE = "--always late_threads"
+_LATE, _BATCH = "--always late_threads", "--always batches"
 _SAVES, _IS_SAVED, _WAIT = "--consumers", EventAttempts._is_saved, Attempts._wait_for_calls
 BUGS = [
     # A job ignores its marker, is retried or waits after its start, or keeps an unused marker.
@@ -76,6 +77,8 @@ BUGS = [
         "",
     ),
     ("overlapping events", f"{_SAVES} --always blocked_loops", 15, Lease.is_late, "now >", "0 >"),
+    # A batch enqueues a page again, or ends before its children.
+    ("outcome of children", _BATCH, 0, batch._collect, "if counts.pending", "if False"),
     # A committed offset is not final: ever, or in an outage. Or one that was rolled back is.
     ("final save", _SAVES, 6, note_save, "if in_tx", "if False"),
     (

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from uuid import UUID
 
-from alkstore_core.worker import Fail, Retry, Snooze, current_job
+from alkstore_core.worker import ChildCounts, Fail, Retry, Snooze, TaskFailed, current_job
 
 from .facts import Branch, Call, Job, Line, Run, Seen
 from .loop import PROCESS
@@ -178,6 +178,9 @@ class Probe:
 
     def got(self, name, value):
         """Record what a checkpoint gave to the function, and return that as JSON."""
+        if isinstance(value, ChildCounts):  # Give it the form of a `gather` without results.
+            failures = [TaskFailed("a child failed")] * (value.failed + value.cancelled)
+            value = [None] * value.succeeded + failures
         failed, history = isinstance(value, Exception), self._history
         seen = Seen(history.now(), history.wall(), failed, describe(value))
         if not any(name in run.seen and run.seen[name][2:] == seen[2:] for run in self._runs):
@@ -242,12 +245,17 @@ class Probe:
         return f"caught {name}"
 
     def children(self, name):
-        """Return the calls of a `gather`."""
+        """Return the calls of a `gather` or `batch`."""
         node, tasks = find(self._body, name), self._worker.tasks
         return [
             tasks[task].using(**node.get("options", {})).bind(f"{self._run.job.key}/{name}/{n}")
             for n, task in enumerate(node.get("tasks", []))
         ]
+
+    async def listed(self, name):
+        """Yield the calls of a `batch`."""
+        for call in self.children(name):
+            yield call
 
     def function(self, name, *, plain):
         """Return the function of a step."""

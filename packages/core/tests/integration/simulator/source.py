@@ -148,6 +148,10 @@ class _Writer:
         if node.get("style") == "call" and node.get("tasks"):
             return self._checkpoint(node, "call", name, f"probe.children({_own(node)})[0]")
         collects = node.get("style") == "collect"
+        if node.get("batch"):
+            function = "probe.children" if self._is_plain else "probe.listed"
+            arguments = f"{function}, {_own(node)}, check={not collects}"
+            return self._checkpoint(node, "batch", name, arguments)
         return self._checkpoint(
             node, "gather", name, f"probe.children({_own(node)}), return_exceptions={collects}"
         )
