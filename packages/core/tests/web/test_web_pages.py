@@ -198,7 +198,7 @@ async def test_stored_text_is_html_escaped(look, store, path):
     for address in (path, "/job?queue=q&id=1", f"/job?queue=q&id={claimed.job.id}"):
         page = (await look(address)).text
         assert "<script>alert" not in page
-        assert 5 == page.count("<script")
+        assert 6 == page.count("<script")
 
 
 @pytest.mark.parametrize(
