@@ -90,7 +90,9 @@ def _parent(history, child):
     """The parent of such a job gets `TaskCancelled`."""
     key, name, index = child.key.rsplit("/", 2)
     for parent in (each for each in history.jobs.values() if each.key == key):
-        count = len(find(history.body(parent), name).get("tasks", []))
+        if (node := find(history.body(parent), name)).get("batch"):
+            continue  # It gets only counts.
+        count = len(node.get("tasks", []))
         for seen in (run.seen[name] for run in parent.runs if name in run.seen):
             if isinstance(seen.value, list) and count > 1:
                 text = seen.value[int(index)]

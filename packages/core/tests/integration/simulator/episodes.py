@@ -160,14 +160,14 @@ class _Episode:
             node | {"style": rng.choice(["gather", "collect"])},
             {"do": "step", "name": "step2"},
         ]
-        tasks["bulk"] = {"options": {"visibility_timeout": 6}, "body": body}
-        tasks["bulk"] |= rng.choice([{}, {"strict": [1, 2]}, {"plain": True}])
-        for key in ("b0", "b1"):
+        tasks["importing"] = {"options": {"visibility_timeout": 6}, "body": body}
+        tasks["importing"] |= rng.choice([{}, {"strict": [1, 2]}, {"plain": True}])
+        for key in ("i0", "i1"):
             trap = self._fault("trap") | {"tag": "write", "everywhere": True}
             trap |= {"writes": rng.randint(1, 14), "when": rng.choice(["before", "after"])}
             trap["effect"] = rng.choice(["error", "kill", "freeze", "outage"])
             events += [trap] * (rng.random() < 0.7) + [
-                {"do": "enqueue", "job": key, "task": "bulk"}
+                {"do": "enqueue", "job": key, "task": "importing"}
             ]
             cancel = {"do": "cancel", "job": key, "after": rng.choice([0, 0.02, 0.1, 1])}
             events.append(rng.choice([cancel, cancel | {"child": 1}, {"do": "wait", "after": 3}]))

@@ -22,7 +22,7 @@ from .loop import PROCESS
 SHARE = 0.3
 """The share of the random seeds that have failovers."""
 
-_CHECKPOINTS = (STEP_PREFIX, ONCE_PREFIX, CHILD_PREFIX)
+_CHECKPOINTS = (STEP_PREFIX, ONCE_PREFIX, CHILD_PREFIX, "calls/")
 
 
 def with_failovers(scenario, share, *, may_lose):
