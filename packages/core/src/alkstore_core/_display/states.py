@@ -69,6 +69,16 @@ def children_by_label(counts: ChildCounts) -> list[tuple[str, int]]:
     return [(label, number) for label, number in zip(labels, numbers, strict=True) if number]
 
 
+def all_children_by_label(
+    states: Mapping[str, int], total: int, exact: ChildCounts | None
+) -> list[tuple[str, int]]:
+    """Count all of a job's children. `states` has more detail, but may be a sample or outdated."""
+    is_complete = sum(states.values()) == total and {"ended", "deleted"}.isdisjoint(states)
+    if exact and exact.total == total and not is_complete:
+        return children_by_label(exact)
+    return count_by_label(states)
+
+
 def count_by_label(counts: Mapping[str, int]) -> list[tuple[str, int]]:
     """Add up the counts of the values that read the same, largest first."""
     totals: Counter[str] = Counter()

@@ -23,8 +23,8 @@ from alkstore_core._display.formatting import (
 from alkstore_core._display.job_logs import UNFINISHED, numbered
 from alkstore_core._display.states import (
     COUNTS,
+    all_children_by_label,
     children_by_label,
-    count_by_label,
     event_label,
     state_label,
 )
@@ -184,8 +184,8 @@ def _environment() -> Environment:
         UNFINISHED=UNFINISHED,
         current_line=current_line,
         numbered=numbered,
+        all_children_by_label=all_children_by_label,
         children_by_label=children_by_label,
-        count_by_label=count_by_label,
         progress_text=progress_text,
         event_label=event_label,
         needs_canvas_note=needs_canvas_note,

@@ -9,6 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from alkstore_core import DatabaseError, ManualClock, open_store
+from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.copying import _keyed_records
 from alkstore_core.worker import App, Fail, current_job
@@ -146,6 +147,23 @@ async def test_waiting_workflows_finish_after_a_copy_to_postgres_and_back(
         f"{name}{end}" for name in ("sleep g", "g1", "g2", "g3", "g4") for end in ("", " done")
     ]
     assert [each for each in calls if each in order] == order
+
+
+async def test_children_whose_records_have_expired_are_counted(tmp_path, monkeypatch):
+    """A cancelled batch still shows how many children had succeeded."""
+    monkeypatch.setenv("ALKSTORE_URL", url := f"sqlite:///{tmp_path}/app.db")
+    async with open_store(url, clock=(clock := ManualClock(int(time.time())))) as store:
+        app = App(store)
+        row = app.task(lambda: None, name="row")
+        calls = [row.bind(), row.using(delay=3600).bind()]
+        ref = await app.task(
+            lambda: current_job().batch_sync("a", lambda: calls), name="p"
+        ).enqueue()
+        await drain(app)
+        await ref.cancel()
+        await clock.advance(120)
+        await Records(store).prune()
+        assert "2: 1 succeeded, 1 cancelled" in await cli("jobs", "p", "--id", ref.id)
 
 
 async def test_a_batch_is_counted_and_its_children_are_found(tmp_path, monkeypatch):

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import attrs
 
-from alkstore_core._display.states import children_by_label, count_by_label, state_label
+from alkstore_core._display.states import all_children_by_label, children_by_label, state_label
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
@@ -37,14 +37,13 @@ def workflow_fields(flow: WorkflowDetails, exact: ChildCounts | None) -> Iterato
         yield "group", shown(flow.group)
     for name, error in list(flow.failed_branches.items())[:ROWS]:
         yield "failed branch", shown(f"{name}: {error}")
-    if exact and exact.total:
-        label = "children" if exact.total == flow.child_count else "latest children"
-        yield label, f"{exact.total:,}: {_listed(children_by_label(exact))}"
-    if flow.child_count and not (exact and exact.total == flow.child_count):
-        counted = sum(flow.child_states.values())
+    if flow.child_count:
+        states = all_children_by_label(flow.child_states, flow.child_count, exact)
+        counted = sum(number for _, number in states)
         sample = f"; in a sample of {counted:,}" if counted < flow.child_count else ""
-        states = _listed(count_by_label(flow.child_states))
-        yield "children", f"{flow.child_count:,}{sample}: {states}"
+        yield "children", f"{flow.child_count:,}{sample}: {_listed(states)}"
+    if exact and 0 < exact.total < flow.child_count:
+        yield "latest children", f"{exact.total:,}: {_listed(children_by_label(exact))}"
 
 
 def _listed(counts: list[tuple[str, int]]) -> str:
