@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._codec.decoding import is_registered, lacks_support
@@ -26,18 +27,29 @@ def register_type(
         structure: Takes that data and the annotated class, and returns the value.
 
     Raises:
-        TypeError: `kind` is not a class, or a function is not callable.
+        TypeError: `kind` is not a class, or a function does not take those arguments.
         ValueError: alkstore supports the class itself, so stored jobs may depend on its form.
 
     """
     if not isinstance(kind, type):
         raise TypeError(f"register_type takes a class, not {kind!r}")
-    for name, function in ("unstructure", unstructure), ("structure", structure):
-        if not callable(function):
-            raise TypeError(f"register_type: {name} must be a function, not {function!r}")
+    _check_function("unstructure", unstructure, "value")
+    _check_function("structure", structure, "data", "cls")
     if not (lacks_support(kind) or is_registered(kind)):
         raise ValueError(
             f"cannot register {kind.__name__}: alkstore supports it already, and stored jobs may "
             "depend on its form; if one of its fields is not supported, register that field's class"
         )
     REGISTERED[kind] = TypeHooks(unstructure, structure)
+
+
+def _check_function(name: str, function: Any, *parameters: str) -> None:
+    try:
+        inspect.signature(function, follow_wrapped=False).bind(*parameters)
+    except ValueError:
+        pass  # Some built-in functions, such as `str`, have no signature.
+    except TypeError:
+        raise TypeError(
+            f"register_type: {name} must be a function of ({', '.join(parameters)}), not "
+            f"{function!r}"
+        ) from None

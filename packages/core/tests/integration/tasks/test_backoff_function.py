@@ -51,7 +51,7 @@ class TestBackoffFunction(OnEveryEngine):
     """What the function is asked, and what becomes of its answer."""
 
     async def test_it_chooses_each_delay_and_gives_up(self, app, store, clock):
-        """Any form of duration applies, even above `max_backoff`, and `None` ends the job."""
+        """Any form of duration applies, even above an hour, and `None` ends the job."""
         script = Script(1.5, "2h", timedelta(minutes=1), None)
         ref = await raising(app, OSError("down"), backoff=script, max_attempts=9).enqueue()
         for delay in 2, 7200, 60:
@@ -106,7 +106,15 @@ class TestBackoffFunction(OnEveryEngine):
         assert [each.outcome for each in await drain(app, collect_errors=True)] == [outcome]
         assert not script.asked
 
-    @pytest.mark.parametrize("answer", [ZeroDivisionError(), "soon", True, 2**70, float("nan")])
+    async def test_max_backoff_limits_it_if_it_is_set(self, app, store):
+        """A server's `Retry-After` need not be trusted."""
+        await raising(app, OSError(), backoff=Script("2h"), max_backoff=90).enqueue()
+        await drain(app, collect_errors=True)
+        assert await delay_of(store) == 90
+
+    @pytest.mark.parametrize(
+        "answer", [ZeroDivisionError(), "soon", True, 2**70, 1.8e9, float("nan")]
+    )
     async def test_a_faulty_function_loses_no_job(self, app, store, caplog, answer):
         """If it raises or returns no duration, the default delay applies, with one warning."""
         await raising(app, OSError(), backoff=Script(answer)).enqueue()

@@ -264,3 +264,9 @@ def test_only_what_must_be_stored_is_checked():
         app.task(optional, name="b").bind(Opaque())
     with pytest.raises(TypeError, match=r"the result of .*optional cannot be stored"):
         app.task(optional, name="c", keep_result=60)
+
+
+def test_a_function_with_other_parameters_is_refused():
+    """Otherwise the mistake would show only at the first enqueue, as an invalid argument."""
+    with pytest.raises(TypeError, match=r"structure must be a function of \(data, cls\)"):
+        register_type(type("Unit", (), {}), str, lambda _data: None)

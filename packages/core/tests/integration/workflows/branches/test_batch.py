@@ -248,6 +248,25 @@ class TestFailures(OnEveryEngine):
         assert await reaches(ref, state="succeeded", children=ChildCounts(10, 10))
 
     @on_memory
+    async def test_a_dead_parent_counts_the_redrives_of_its_children(
+        self, app, store, rows, broken, calls
+    ):
+        """Its counts are not final, because its own redrive would count them again."""
+        broken.update({1, 2})
+        ref = await start(app, batch_of(rows, 3))
+        broken.discard(1)
+        await Fleet(store).redrive_matching(parent=ref.id)
+        assert await counts_of(ref) == ChildCounts(3, 1, pending=2)
+        await settle(app)
+        assert await reaches(ref, state="failed", children=ChildCounts(3, 2, 1))
+        assert calls.count(1) == 2
+        await Fleet(store).delete_dead_matching(ref=ref.id)
+        await Records(store).discard(
+            [(e.key, e.version) for e in await Records(store).read_all("child/")]
+        )
+        assert await counts_of(app.ref(ref.id)) == ChildCounts(3, 1, 2)
+
+    @on_memory
     async def test_without_check_the_counts_freeze(self, app, store, rows, broken, calls):
         """The workflow goes on once, and a later redrive of a child changes nothing."""
         broken.add(4)

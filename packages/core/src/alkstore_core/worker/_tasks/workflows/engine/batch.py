@@ -53,9 +53,9 @@ async def batch(point: Checkpoint, listed: dict[str, Any], check: bool) -> Child
 def _failure(point: Checkpoint, counts: ChildCounts) -> TaskFailed:
     return TaskFailed(
         f"{point}: of {counts.total} children, {counts.failed} failed and {counts.cancelled} were "
-        "cancelled or deleted; a redrive of this job starts those again, unless they have "
-        f"at_most_once; list the failed ones with `alkstore search --parent {point.ref} --state "
-        "dead`"
+        "cancelled or deleted; redrive this job to start those again, unless they have "
+        f"at_most_once, and to go on; list the failed ones with `alkstore search --parent "
+        f"{point.ref} --state dead`"
     )
 
 
