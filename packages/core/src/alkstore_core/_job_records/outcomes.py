@@ -21,8 +21,11 @@ if TYPE_CHECKING:
 STATUS_TTL: Final = 3600
 """The TTL of the progress, errors and outcome of a task that keeps no result."""
 
-_CHILD_TTL: Final = 60
-"""A child's result lasts as long as its parent, and at least this many seconds."""
+_CHILD_TTL: Final = STATUS_TTL
+"""A child's result lasts as long as its parent, and at least this many seconds.
+
+The steps of a cancelled parent last as long, and a redrive of its own parent may resume it.
+"""
 
 
 def result_channel(task: str) -> Topic:

@@ -152,7 +152,7 @@ async def test_waiting_workflows_finish_after_a_copy_to_postgres_and_back(
 async def test_children_whose_records_have_expired_are_counted(tmp_path, monkeypatch):
     """A cancelled batch still shows how many children had succeeded."""
     monkeypatch.setenv("ALKSTORE_URL", url := f"sqlite:///{tmp_path}/app.db")
-    async with open_store(url, clock=(clock := ManualClock(int(time.time())))) as store:
+    async with open_store(url) as store:
         app = App(store)
         row = app.task(lambda: None, name="row")
         calls = [row.bind(), row.using(delay=3600).bind()]
@@ -161,8 +161,8 @@ async def test_children_whose_records_have_expired_are_counted(tmp_path, monkeyp
         ).enqueue()
         await drain(app)
         await ref.cancel()
-        await clock.advance(120)
-        await Records(store).prune()
+        (result,) = await Records(store).read_all("child/")
+        await Records(store).discard([(result.key, result.version)])
         assert "2: 1 succeeded, 1 cancelled" in await cli("jobs", "p", "--id", ref.id)
 
 

@@ -85,6 +85,13 @@ class Portion(NamedTuple):
             await session.delete_record(self.fan_out.key, base)
             if self.counts is not None:
                 await self._add_counts(session, self.counts)
+                await self._note_successes(session, self.counts.succeeded)
+
+    async def _note_successes(self, session: Session, succeeded: int) -> None:
+        """Keep a cursor for `check_results`, in case a redrive starts the parent again."""
+        if succeeded:
+            left = self.cursor._replace(cancel_position=0, succeeded=succeeded)
+            await session.put_records((left.write(self.parent, self.fan_out.version),))
 
     async def _add_counts(self, session: Session, counts: ChildCounts) -> None:
         """Store final counts, added to those of the job's other branches."""

@@ -1,7 +1,9 @@
 """`job.batch` runs each call that its function yields once, and counts the outcomes."""
 
 import asyncio
+import contextlib
 import json
+import sqlite3
 from collections import Counter
 
 import pytest
@@ -9,7 +11,7 @@ from attrs import evolve
 from flow_rig import OnMemory, error_of, leftovers, on_memory, redrive, settle, start, stored_job
 from task_rig import OnEveryEngine, reaches, running
 
-from alkstore_core import App, ChildCounts, Fail, InvalidArgument, TaskFailed, current_job
+from alkstore_core import App, ChildCounts, Fail, InvalidArgument, Snooze, TaskFailed, current_job
 from alkstore_core._job_records import layout
 from alkstore_core._job_records.outcomes import child_result_records
 from alkstore_core._state.flows import cancelling, counting, resuming
@@ -17,6 +19,7 @@ from alkstore_core._store.records import Records, ref_of
 from alkstore_core.fleet import Fleet
 from alkstore_core.support.stored_names import DEATH_PREFIX
 from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls, children
+from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_mem.testing import drain
 
 
@@ -43,6 +46,12 @@ def rows(child):
 async def counts_of(ref):
     """Return the `children` of a job's status."""
     return (await ref.status()).children
+
+
+async def expire_results(store):
+    """Delete the records of the children's successes."""
+    records = Records(store)
+    await records.discard([(each.key, each.version) for each in await records.read_all("child/")])
 
 
 def batch_of(function, *args):
@@ -261,9 +270,7 @@ class TestFailures(OnEveryEngine):
         assert await reaches(ref, state="failed", children=ChildCounts(3, 2, 1))
         assert calls.count(1) == 2
         await Fleet(store).delete_dead_matching(ref=ref.id)
-        await Records(store).discard(
-            [(e.key, e.version) for e in await Records(store).read_all("child/")]
-        )
+        await expire_results(store)
         assert await counts_of(app.ref(ref.id)) == ChildCounts(3, 1, 2)
 
     @on_memory
@@ -564,24 +571,92 @@ class TestInterruptions(OnEveryEngine):
         assert pages == []
 
 
+class TestOtherWork(OnEveryEngine):
+    """Batches beside a race, a crash and the application's transaction."""
+
+    @on_memory
+    async def test_the_loser_of_a_race_enqueues_all_after_a_redrive(
+        self, app, store, rows, calls, monkeypatch
+    ):
+        """The job dies between two pages, after the other branch has won."""
+        gate, has_won = asyncio.Event(), asyncio.Event()
+
+        async def win(job):
+            await job.step("wait", gate.wait)
+            has_won.set()
+
+        async def lose(_):
+            gate.set()
+            await has_won.wait()
+
+        async def refuse(_):
+            raise InvalidArgument("refused")
+
+        @app.workflow
+        async def parent() -> None:
+            job = current_job()
+            await job.race("race", a=lambda: win(job), b=lambda: job.batch("rows", rows))
+
+        interrupt_page(monkeypatch, 2, lose)
+        interrupt_page(monkeypatch, 4, refuse)
+        ref = await parent.enqueue()
+        await settle(app)
+        await redrive(store, ref)
+        await settle(app)
+        assert sorted(calls) == list(range(10))
+
+    @on_memory
+    async def test_a_run_that_ends_after_the_value_leaves_final_counts(
+        self, app, store, rows, monkeypatch
+    ):
+        """No replay returns to a batch that has its value."""
+        add = Checkpoint.add
+
+        async def add_and_stop(point, write):
+            stored = await add(point, write)
+            if point.kind == "batch":
+                point.stop(Snooze(0))
+            return stored
+
+        async def flow(job):
+            await job.batch("rows", rows)
+            await job.wait_for("never")
+
+        monkeypatch.setattr(Checkpoint, "add", add_and_stop)
+        ref = await start(app, flow, advance=False)
+        assert await counts_of(ref) == ChildCounts(10, 10)
+        assert await Records(store).read_all("children/") == []
+
+    @pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+    async def test_the_function_may_hold_the_write_lock(
+        self, app, store, child, calls, monkeypatch
+    ):
+        """On SQLite, no page is written until it has ended."""
+        monkeypatch.setattr(batch_calls, "SPOOLED_BYTES", 100)
+
+        def rows():
+            with contextlib.closing(sqlite3.connect(Records(store).runtime.engine.path)) as own:
+                own.execute("BEGIN IMMEDIATE")
+                yield from map(child.bind, range(10))
+
+        await start(app, batch_of(rows))
+        assert sorted(calls) == list(range(10))
+
+
 class TestCancelling(OnEveryEngine):
     """Cancels of a parent that waits for its batch."""
 
-    async def test_a_cancel_stops_all_and_keeps_the_counts(self, app, store, rows, broken, clock):
+    async def test_a_cancel_stops_all_and_keeps_the_counts(self, app, store, rows, broken):
         """The counts outlast the children's records."""
         broken.add(1)
         ref = await start(app, batch_of(rows, 10, 3), advance=False)
         assert await ref.cancel()
         assert await Fleet(store).search(state="pending") == []
-        await clock.advance(120)
-        await Records(store).prune()
-        assert await Records(store).read_all("child/") == []
+        await expire_results(store)
         assert await counts_of(ref) == ChildCounts(10, 2, 1, 7)
 
     @pytest.mark.parametrize("meanwhile", ["a child succeeds", "the results expire"])
-    async def test_a_long_cancel_counts_what_happens_meanwhile(
-        self, app, store, rows, clock, meanwhile
-    ):
+    async def test_a_long_cancel_counts_what_happens_meanwhile(self, app, store, rows, meanwhile):
         """A cancel begins with the children that would start first, and counts at its end."""
         ref = await start(app, batch_of(rows, 10, 2), advance=False)
         records, queue = Records(store), store.queue("child")
@@ -594,24 +669,38 @@ class TestCancelling(OnEveryEngine):
             await records.reader().put_records(done)
             await records.reader().delete_job("child", left[0].id)
         else:
-            await clock.advance(120)
-            await records.prune()
+            await expire_results(store)
         await cancelling.cancel_descendants(records, [ref.id])
         succeeded = 2 + (meanwhile == "a child succeeds")
         assert await counts_of(app.ref(ref.id)) == ChildCounts(10, succeeded, 0, 10 - succeeded)
 
     @on_memory
-    async def test_a_redriven_grandparent_resumes_a_cancelled_batch(self, app, store, rows, calls):
-        """A cancelled child that is started again enqueues only what had not succeeded."""
-        middle = app.task(lambda: current_job().batch_sync("a", rows, 5, 3).total, name="middle")
+    @pytest.mark.parametrize("kind", ["batch", "gather"])
+    @pytest.mark.parametrize("has_results", [True, False])
+    async def test_a_redriven_grandparent_repeats_no_success(
+        self, app, store, rows, calls, clock, kind, has_results
+    ):
+        """A cancelled child enqueues only what had not succeeded, or dies if that is unknown."""
+
+        @app.task(name="middle")
+        def middle() -> int:
+            if kind == "batch":
+                return current_job().batch_sync("a", rows, 5, 3).total
+            return len(current_job().gather_sync("a", rows(5, 3)))
+
         ref = await start(app, lambda job: job.call("middle", middle.bind()), advance=False)
         (found,) = await Fleet(store).search(task="middle")
         await middle.ref(found.ref).cancel()
         await drain(app, collect_errors=True)
+        await clock.advance(300)
+        await (Records(store).prune() if has_results else expire_results(store))
         await redrive(store, ref)
         await settle(app)
-        assert await ref.result() == 5
-        assert sorted(calls) == list(range(5))
+        assert sorted(calls) == list(range(5 if has_results else 3))
+        if has_results:
+            assert await ref.result() == 5
+        else:
+            assert "it would repeat 3 children that had succeeded" in await error_of(store, ref)
 
     @on_memory
     async def test_a_cancel_adds_no_counts_of_an_earlier_branch(self, app, rows):

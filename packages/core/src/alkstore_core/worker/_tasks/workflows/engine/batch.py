@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core._attempts.exceptions import TaskFailed
 from alkstore_core._state.flows.counting import ChildCounts, Cursor, count, cursor_key
 from alkstore_core._store.records import PAGE
+from alkstore_core.support.shards import public_id
 from alkstore_core.support.stored_names import CHILD_PREFIX
 from alkstore_core.tasks._enqueuing.producer import write_many
 from alkstore_core.worker._tasks.workflows.engine import child_restarts, children
@@ -37,7 +38,10 @@ async def batch(point: Checkpoint, listed: dict[str, Any], check: bool) -> Child
     if not point.has("value"):
         point.resets = ("value",)
         await _start(point, base, total, listed["task"])
-        if await _enqueue(point, base):
+        point.is_enqueuing = True
+        has_sent = await _enqueue(point, base)
+        point.is_enqueuing = False
+        if has_sent:
             point.park(children=(base, total))
         await _collect(point, base, total)
     saved = point.outcome("value")
@@ -51,11 +55,12 @@ async def batch(point: Checkpoint, listed: dict[str, Any], check: bool) -> Child
 
 
 def _failure(point: Checkpoint, counts: ChildCounts) -> TaskFailed:
+    parent = public_id(point.workflow.context.shard, point.ref)
     return TaskFailed(
         f"{point}: of {counts.total} children, {counts.failed} failed and {counts.cancelled} were "
         "cancelled or deleted; redrive this job to start those again, unless they have "
-        f"at_most_once, and to go on; list the failed ones with `alkstore search --parent "
-        f"{point.ref} --state dead`"
+        "at_most_once, and to go on; list the failed ones with `alkstore search --parent "
+        f"{parent} --state dead`"
     )
 
 
@@ -66,6 +71,8 @@ async def _start(point: Checkpoint, base: str, total: int, task: str | None) -> 
     if point.has("children") and again is None:
         return
     await point.begin()
+    if again is not None:
+        await child_restarts.check_results(point, base)
     write = point.write("children", base=base, count=total, tasks=[[task, total]] if task else [])
 
     async def start(records: Records) -> StoredRecord:
@@ -142,10 +149,8 @@ async def _collect(point: Checkpoint, base: str, total: int) -> None:
     # Tools read a `gather` from the same field, where `{}` says that every child has succeeded.
     failed: object = counts.total - counts.succeeded or {}
     write = point.write("value", base=base, at=[now, 0], counts=astuple(counts), failed=failed)
-    await children.save_outcome(point, write, have_ended)
-    saved = point.workflow.peek(write.key)
-    await children.mark_finished(point, base, ChildCounts(*saved["counts"]))
-    if not saved["failed"]:
+    await children.save_outcome(point, write, base, counts, have_ended)
+    if not point.workflow.peek(write.key)["failed"]:
         for prefix in (page_key(base), CHILD_PREFIX + base):
             await point.on_store(partial(_discard_all, prefix))
 

@@ -7,18 +7,21 @@ So neither a crash nor a query whose result changes can repeat or skip a call.
 # ruff: noqa: SLF001 - calls and jobs are internal to core.
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import copy
 import inspect
 import json
 from collections.abc import AsyncGenerator, AsyncIterable, Generator, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from tempfile import SpooledTemporaryFile
+from typing import IO, TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._job_records import layout
 from alkstore_core._state import keys
-from alkstore_core._store.records import record
+from alkstore_core._store.records import new_id
 from alkstore_core.errors import AlkstoreError
+from alkstore_core.spi import RecordWrite
 from alkstore_core.support.coroutines import run_blocking
 from alkstore_core.support.stored_names import CALLS_PREFIX
 from alkstore_core.tasks._enqueuing.producer import NewJob
@@ -37,6 +40,8 @@ if TYPE_CHECKING:
 PAGE_CALLS: Final = 1000
 PAGE_BYTES: Final = 2**20
 """A page ends with the call that takes its payloads to this size."""
+SPOOLED_BYTES: Final = 16 * 2**20
+"""Pages that cannot be stored yet move from memory to a temporary file at this size."""
 MAX_CALLS: Final = 16**6
 """A child's ref has six hexadecimal digits for its index."""
 
@@ -65,24 +70,31 @@ def save_calls(function: Callable[..., Any], *args: Any) -> Any:
     """
     calls = function(*args)
     if inspect.isawaitable(calls) or isinstance(calls, AsyncIterable):
-        return _save_async(_Pages(inside.get()), calls)
+        return _save_async(inside.get(), calls)
     point = copy.copy(inside.get())
     point.blocks = True  # Even in an async workflow, this thread has no event loop.
-    pages = _Pages(point)
-    with _closing(calls):
-        for given in _iterable(point, calls):
-            if pages.add(children.checked_call(point, given)):
-                run_blocking(pages.save())
-    return run_blocking(pages.close())
+    with _spool() as spool:
+        pages = _Pages(point, spool)
+        with _closing(calls):
+            for given in _iterable(point, calls):
+                if pages.add(children.checked_call(point, given)):
+                    run_blocking(pages.end_page())
+        return run_blocking(pages.close())
 
 
-async def _save_async(pages: _Pages, calls: Any) -> dict[str, Any]:
-    async with contextlib.aclosing(_each(pages.point, calls)) as listed:
-        async for given in listed:
-            call = children.checked_call(pages.point, given)
-            if await call._source.with_hooks(partial(pages.add, call)):
-                await pages.save()
-    return await pages.close()
+async def _save_async(point: Checkpoint, calls: Any) -> dict[str, Any]:
+    with _spool() as spool:
+        pages = _Pages(point, spool)
+        async with contextlib.aclosing(_each(point, calls)) as listed:
+            async for given in listed:
+                call = children.checked_call(point, given)
+                if await call._source.with_hooks(partial(pages.add, call)):
+                    await pages.end_page()
+        return await pages.close()
+
+
+def _spool() -> SpooledTemporaryFile[str]:
+    return SpooledTemporaryFile(SPOOLED_BYTES, "w+", encoding="ascii")
 
 
 async def _each(point: Checkpoint, given: Any) -> AsyncGenerator[object]:
@@ -115,11 +127,16 @@ def _closing(calls: object) -> contextlib.AbstractContextManager[object]:
 
 
 class _Pages:
-    """Collects the calls of one attempt, and saves a page at a time."""
+    """Collects the calls of one attempt, and saves a page at a time.
 
-    def __init__(self, point: Checkpoint) -> None:
-        self.point = point
+    With a single writer, pages wait in `spool` until the function has ended. It may hold the write
+    lock, or have read in a transaction that could not write after another commit.
+    """
+
+    def __init__(self, point: Checkpoint, spool: IO[str]) -> None:
+        self.point, self._spool = point, spool
         self._clock = stores.clock_of(point.store)
+        self._pacer = point.store._runtime.pacer()
         self._base = layout.new_base()
         self._total = self._size = 0
         self._page: list[tuple[list[Any], bool]] = []
@@ -143,28 +160,45 @@ class _Pages:
         self._size += len(payload)
         return len(self._page) == PAGE_CALLS or self._size >= PAGE_BYTES
 
-    async def save(self) -> None:
-        """Store the calls that have been added since the last page."""
-        point, context = self.point, self.point.workflow.context
+    async def end_page(self) -> None:
+        """Save the calls that have been added since the last page."""
+        self._check_stop()
+        await children.check_groups(self.point, self._groups)
+        key, text = page_key(self._base, self._total - len(self._page)), json.dumps(self._page)
+        if self.point.store._runtime.engine.single_writer:
+            self._spool.write(f"{key} {text}\n")
+        else:
+            await self._store(key, text)
+        if not self.point.blocks:
+            await asyncio.sleep(0)  # The function may never await.
+        self._page, self._size, self._groups = [], 0, set()
+
+    def _check_stop(self) -> None:
+        context = self.point.workflow.context
         if context.accept_cancel() or context.accept_overdue():
             raise InterruptedError("it was stopped before all its calls were saved")
-        await children.check_groups(point, self._groups)
-        key = page_key(self._base, self._total - len(self._page))
-        write = record(key, self._page, keys.STATUS_TTL, point.ref)
+
+    async def _store(self, key: str, text: str) -> None:
+        point = self.point
+        write = RecordWrite(key, text, new_id(), keys.STATUS_TTL, point.ref)
 
         async def put(records: Records) -> None:
-            await (await records.writer()).put_records((write,))
+            async with self._pacer:
+                await (await records.writer()).put_records((write,))
 
         await point.on_store(put)
         if point.workflow.basis is not None:
             # The step's value must not be saved if a failover has lost a page.
             point.workflow.basis.add_records((write,))
-        self._page, self._size, self._groups = [], 0, set()
 
     async def close(self) -> dict[str, Any]:
-        """Store the last page, and return the step's value."""
+        """Store the remaining pages, and return the step's value."""
         if self._page:
-            await self.save()
+            await self.end_page()
+        self._spool.seek(0)
+        for line in self._spool:
+            self._check_stop()
+            await self._store(*line.rstrip().split(" ", 1))
         # Tools show a child's task from this, once nothing else is left of the child.
         only_task = self._tasks.pop() if len(self._tasks) == 1 else None
         return {"count": self._total, "task": only_task, "base": self._base}

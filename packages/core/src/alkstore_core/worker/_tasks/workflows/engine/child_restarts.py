@@ -9,6 +9,7 @@ from alkstore_core._job_records.clean_ups import clean_up_key, is_set
 from alkstore_core._job_records.late_cancels import complete_cancels, find_late_cancels
 from alkstore_core._job_records.watches import redrive
 from alkstore_core._state import keys
+from alkstore_core._state.flows.counting import Cursor, count, cursor_key
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._store.basis import read_versions
 from alkstore_core._store.records import PAGE, new_id, ref_of
@@ -24,6 +25,27 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Session
     from alkstore_core.tasks._enqueuing.producer import NewJob
     from alkstore_core.values import Job
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+
+async def check_results(point: Checkpoint, base: str) -> None:
+    """Fail a job that was cancelled and started again, if it would repeat successful children.
+
+    Their results were free to expire while the job did not exist.
+    """
+
+    async def count_lost(records: Records) -> int:
+        stored = await records.get(cursor_key(point.ref, base))
+        if stored is None or not (cursor := Cursor.of(stored)).succeeded:
+            return 0
+        found = await count(records.reader(), {base: cursor}, stored.read_at)
+        return cursor.succeeded - found[base].succeeded
+
+    if (lost := await point.on_store(count_lost)) > 0:
+        point.fail(
+            f"it would repeat {lost} children that had succeeded before this job was cancelled, "
+            "because their records have expired; run the remaining items in a new job"
+        )
 
 
 async def complete_late_cancels(records: Records, refs: Iterable[str], now: int) -> None:
