@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.spi import Session, StoredRecord
 
+_SUCCESSES_TTL: Final = 30 * 86_400
 _CANCELLED: Final = "cancelled"
 """The version of the counts that a cancel has stored."""
 
@@ -91,7 +92,8 @@ class Portion(NamedTuple):
         """Keep a cursor for `check_results`, in case a redrive starts the parent again."""
         if succeeded:
             left = self.cursor._replace(cancel_position=0, succeeded=succeeded)
-            await session.put_records((left.write(self.parent, self.fan_out.version),))
+            write = left.write(self.parent, self.fan_out.version)
+            await session.put_records((write._replace(ttl=_SUCCESSES_TTL),))
 
     async def _add_counts(self, session: Session, counts: ChildCounts) -> None:
         """Store final counts, added to those of the job's other branches."""

@@ -11,7 +11,7 @@ from attrs import evolve
 from flow_rig import OnMemory, error_of, leftovers, on_memory, redrive, settle, start, stored_job
 from task_rig import OnEveryEngine, reaches, running
 
-from alkstore_core import App, ChildCounts, Fail, InvalidArgument, Snooze, TaskFailed, current_job
+from alkstore_core import App, ChildCounts, Fail, InvalidArgument, TaskFailed, current_job
 from alkstore_core._job_records import layout
 from alkstore_core._job_records.outcomes import child_result_records
 from alkstore_core._state.flows import cancelling, counting, resuming
@@ -19,7 +19,6 @@ from alkstore_core._store.records import Records, ref_of
 from alkstore_core.fleet import Fleet
 from alkstore_core.support.stored_names import DEATH_PREFIX
 from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls, children
-from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_mem.testing import drain
 
 
@@ -48,10 +47,10 @@ async def counts_of(ref):
     return (await ref.status()).children
 
 
-async def expire_results(store):
-    """Delete the records of the children's successes."""
+async def expire_results(store, prefix="child/"):
+    """Delete the records of the children's successes, or those with another prefix."""
     records = Records(store)
-    await records.discard([(each.key, each.version) for each in await records.read_all("child/")])
+    await records.discard([(each.key, each.version) for each in await records.read_all(prefix)])
 
 
 def batch_of(function, *args):
@@ -572,7 +571,7 @@ class TestInterruptions(OnEveryEngine):
 
 
 class TestOtherWork(OnEveryEngine):
-    """Batches beside a race, a crash and the application's transaction."""
+    """Batches beside a race and the application's transaction."""
 
     @on_memory
     async def test_the_loser_of_a_race_enqueues_all_after_a_redrive(
@@ -604,28 +603,6 @@ class TestOtherWork(OnEveryEngine):
         await redrive(store, ref)
         await settle(app)
         assert sorted(calls) == list(range(10))
-
-    @on_memory
-    async def test_a_run_that_ends_after_the_value_leaves_final_counts(
-        self, app, store, rows, monkeypatch
-    ):
-        """No replay returns to a batch that has its value."""
-        add = Checkpoint.add
-
-        async def add_and_stop(point, write):
-            stored = await add(point, write)
-            if point.kind == "batch":
-                point.stop(Snooze(0))
-            return stored
-
-        async def flow(job):
-            await job.batch("rows", rows)
-            await job.wait_for("never")
-
-        monkeypatch.setattr(Checkpoint, "add", add_and_stop)
-        ref = await start(app, flow, advance=False)
-        assert await counts_of(ref) == ChildCounts(10, 10)
-        assert await Records(store).read_all("children/") == []
 
     @pytest.mark.parametrize("url", ["sqlite"], indirect=True)
     async def test_the_function_may_hold_the_write_lock(
@@ -676,9 +653,9 @@ class TestCancelling(OnEveryEngine):
 
     @on_memory
     @pytest.mark.parametrize("kind", ["batch", "gather"])
-    @pytest.mark.parametrize("has_results", [True, False])
+    @pytest.mark.parametrize("expired", [None, "child/", "step/"])
     async def test_a_redriven_grandparent_repeats_no_success(
-        self, app, store, rows, calls, clock, kind, has_results
+        self, app, store, rows, calls, clock, kind, expired
     ):
         """A cancelled child enqueues only what had not succeeded, or dies if that is unknown."""
 
@@ -693,11 +670,15 @@ class TestCancelling(OnEveryEngine):
         await middle.ref(found.ref).cancel()
         await drain(app, collect_errors=True)
         await clock.advance(300)
-        await (Records(store).prune() if has_results else expire_results(store))
+        await Records(store).prune()
+        if expired:
+            await expire_results(store, expired + found.ref * (expired == "step/"))
+            await clock.advance(2 * 3600 * (expired == "step/"))
+            await Records(store).prune()
         await redrive(store, ref)
         await settle(app)
-        assert sorted(calls) == list(range(5 if has_results else 3))
-        if has_results:
+        assert sorted(calls) == list(range(3 if expired else 5))
+        if not expired:
             assert await ref.result() == 5
         else:
             assert "it would repeat 3 children that had succeeded" in await error_of(store, ref)

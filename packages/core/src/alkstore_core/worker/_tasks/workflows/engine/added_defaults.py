@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final
 from alkstore_core._codec.defaults import UNKNOWN, defaults_of
 from alkstore_core._codec.fields import aliases_of, field_value, fields_of, has_fields, state_of
 from alkstore_core.errors import CodecError
-from alkstore_core.tasks._definition.comparing import text_of
+from alkstore_core.tasks._definition.comparing import stored_text_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -113,7 +113,7 @@ def _differ(one: Any, other: Any) -> bool:
         one, other = list(one.items()), list(other.items())
     if isinstance(one, list | tuple) and len(one) == len(other):
         return any(map(_differ, one, other))
-    return text_of(one) != text_of(other)
+    return stored_text_of(one) != stored_text_of(other)
 
 
 def _outcome(point: Checkpoint) -> Fields:

@@ -71,8 +71,7 @@ async def _start(point: Checkpoint, base: str, total: int, task: str | None) -> 
     if point.has("children") and again is None:
         return
     await point.begin()
-    if again is not None:
-        await child_restarts.check_results(point, base)
+    await child_restarts.check_results(point, base)
     write = point.write("children", base=base, count=total, tasks=[[task, total]] if task else [])
 
     async def start(records: Records) -> StoredRecord:

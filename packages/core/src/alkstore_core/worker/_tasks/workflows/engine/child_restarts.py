@@ -26,26 +26,39 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._enqueuing.producer import NewJob
     from alkstore_core.values import Job
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 
 
 async def check_results(point: Checkpoint, base: str) -> None:
     """Fail a job that was cancelled and started again, if it would repeat successful children.
 
-    Their results were free to expire while the job did not exist.
+    Their results, and its own checkpoints, were free to expire while the job did not exist.
     """
+    workflow, prefix = point.workflow, cursor_key(point.ref)
+    if point.kind == "call" or layout.parent_of(workflow.context.job) is None:
+        return
 
     async def count_lost(records: Records) -> int:
-        stored = await records.get(cursor_key(point.ref, base))
-        if stored is None or not (cursor := Cursor.of(stored)).succeeded:
-            return 0
-        found = await count(records.reader(), {base: cursor}, stored.read_at)
-        return cursor.succeeded - found[base].succeeded
+        lost = 0
+        for stored in await records.read_all(prefix):
+            cursor, other = Cursor.of(stored), stored.key.removeprefix(prefix)
+            if cursor.succeeded and other == base:
+                found = await count(records.reader(), {base: cursor}, stored.read_at)
+                lost += max(cursor.succeeded - found[base].succeeded, 0)
+            elif cursor.succeeded and other not in _started_bases(workflow):
+                lost += cursor.succeeded
+        return lost
 
-    if (lost := await point.on_store(count_lost)) > 0:
+    if lost := await point.on_store(count_lost):
         point.fail(
             f"it would repeat {lost} children that had succeeded before this job was cancelled, "
             "because their records have expired; run the remaining items in a new job"
         )
+
+
+def _started_bases(workflow: RunState) -> set[str]:
+    started = [key for key in list(workflow.saved) if key.endswith(".children")]
+    return {workflow.peek(key)["base"] for key in started}
 
 
 async def complete_late_cancels(records: Records, refs: Iterable[str], now: int) -> None:

@@ -20,7 +20,7 @@ from alkstore_core._job_records import layout
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import record
 from alkstore_core.support.stored_names import SETS_PART
-from alkstore_core.tasks._definition.comparing import text_of
+from alkstore_core.tasks._definition.comparing import stored_text_of
 from alkstore_core.tasks._definition.hashes import hash_varies
 from alkstore_core.tasks._definition.stable_sets import (
     StableSet,
@@ -59,7 +59,7 @@ class Checksums(dict[Any, int]):
     """The number that each item contributes to the checksum of a set."""
 
     def __missing__(self, item: object) -> int:
-        number = self[item] = int(digest(text_of(item))[:12], 16)
+        number = self[item] = int(digest(stored_text_of(item))[:12], 16)
         return number
 
     def of(self, items: Iterable[Any]) -> int:
