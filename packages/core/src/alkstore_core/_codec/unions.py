@@ -8,7 +8,8 @@ import sys
 from collections.abc import Callable, Mapping
 from datetime import date
 from pathlib import PurePath
-from typing import TYPE_CHECKING, Any, Literal, get_args, get_origin, get_type_hints
+from types import NoneType
+from typing import TYPE_CHECKING, Any, Final, Literal, get_args, get_origin, get_type_hints
 
 from cattrs.disambiguators import create_default_dis_func
 
@@ -26,26 +27,99 @@ from alkstore_core._codec.fields import (
     pydantic_fields,
 )
 from alkstore_core._codec.keys import split_key_type
-from alkstore_core._codec.registered import hooks_of
+from alkstore_core._codec.registered import REGISTERED, hooks_of
 from alkstore_core.errors import CodecError
 
 if TYPE_CHECKING:
     from cattrs import Converter
 
+_EXACT: Final = 0
+_OTHER_FORM: Final = 1
+_DROPS_KEYS: Final = 2
+"""How well a decoded value stands for its JSON, from the best to the worst."""
+
 
 class AmbiguousUnionError(CodecError):
-    """A JSON object matches several classes of a union equally well."""
+    """A JSON value matches several classes of a union equally well."""
 
 
-def union_decoder(union: Any, converter: Converter) -> Callable[[Any, Any], Any]:
-    """Build the cattrs hook for a union.
+def union_decoder(
+    union: Any, converter: Converter, is_registered: Callable[[type], bool]
+) -> Callable[[Any, Any], Any]:
+    """Build the cattrs hook for a union."""
+    # Sort the members instead of using the declared order. `A | B` equals `B | A`, so a cache may
+    # return either one, and the order could differ between processes.
+    members = sorted(members_of(union), key=lambda member: (_priority(member), name_of(member)))
+
+    @functools.cache
+    def decoder_after(_registrations: int) -> Callable[[Any, Any], Any]:
+        # cattrs may have cached this hook before a member was registered.
+        registered = [class_of(member) for member in members if is_registered(class_of(member))]
+        supported = [member for member in members if class_of(member) not in registered]
+        if registered:
+            return _registered_decoder(registered, supported, converter)
+        return _supported_decoder(supported, converter)
+
+    def decode(value: Any, target: Any) -> Any:
+        return decoder_after(len(REGISTERED))(value, target)
+
+    return decode
+
+
+def _registered_decoder(
+    registered: list[type], supported: list[Any], converter: Converter
+) -> Callable[[Any, Any], Any]:
+    """Choose the member that would store the value as it is stored.
+
+    That a registered class accepts a value says little, because it may ignore or convert parts.
+    """
+    decode_supported = _supported_decoder(supported, converter)
+    takers = len(registered) + any(_distance({}, class_of(member)) for member in supported)
+
+    def decode(value: Any, target: Any) -> Any:
+        if value is None and NoneType in supported:
+            return None
+        matches: dict[int, list[Any]] = {}
+        for kind in registered:
+            with contextlib.suppress(Exception):
+                built: Any = converter.structure(value, kind)
+                matches.setdefault(_fit(value, built, kind), []).append(built)
+        try:
+            built = decode_supported(value, target)
+        except Exception as error:
+            if isinstance(error, AmbiguousUnionError) or not matches:
+                raise
+        else:
+            distance = _distance(value, type(built)) if type(value) is dict else None
+            matches.setdefault(_DROPS_KEYS if distance and distance[0] else _EXACT, []).append(
+                built
+            )
+        best = matches[fit := min(matches)]
+        if fit == _DROPS_KEYS and takers > 1:  # It may be an invalid value of another member.
+            raise AmbiguousUnionError(
+                f"{type(best[0]).__name__} would drop keys that may belong to another member of "
+                "the union; correct the value, or add fields for them"
+            )
+        return _only(best)
+
+    return decode
+
+
+def _fit(value: Any, built: Any, kind: type) -> int:
+    """Compare a JSON value with the form in which a registered class stores its decoded copy."""
+    hooks: Any = hooks_of(kind)
+    form = hooks.unstructure(built)
+    if isinstance(form, dict) and type(value) is dict and value.keys() - form.keys():
+        return _DROPS_KEYS
+    return _EXACT if isinstance(form, type(value)) and form == value else _OTHER_FORM
+
+
+def _supported_decoder(members: list[Any], converter: Converter) -> Callable[[Any, Any], Any]:
+    """Choose among members that are not registered.
 
     A JSON scalar whose own type is a member stays as it is. An object becomes the class that its
     `Literal` tag or its keys identify. Any other value becomes the first member that accepts it.
     """
-    # Sort the members instead of using the declared order. `A | B` equals `B | A`, so a cache may
-    # return either one, and the order could differ between processes.
-    members = sorted(members_of(union), key=lambda member: (_priority(member), name_of(member)))
     literals = [(type(v), v) for m in members if get_origin(m) is Literal for v in get_args(m)]
     native = {kind for kind in SCALARS if kind in members}
     if int in native:
@@ -117,10 +191,16 @@ def _decode_closest(value: dict[str, Any], members: list[Any], converter: Conver
             matches.setdefault(absent, []).append(built)
     if not matches:
         raise CodecError("no member of the union matches")
-    best = matches[min(matches)]
+    return _only(matches[min(matches)])
+
+
+def _only(best: list[Any]) -> Any:
+    """Return the first of several equally good values, unless their classes differ."""
     if any(type(built) is not type(best[0]) for built in best):
         names = " | ".join(type(built).__name__ for built in best)
-        raise AmbiguousUnionError(f"{names} is ambiguous; give each class a Literal tag")
+        raise AmbiguousUnionError(
+            f"{names} is ambiguous; give each class a Literal tag, or remove one from the union"
+        )
     return best[0]
 
 
@@ -148,7 +228,7 @@ def _distance(value: dict[str, Any], kind: Any) -> tuple[int, int] | None:
     """
     fields = fields_of(kind)
     if fields is None:
-        takes_any = kind is object or issubclass(kind, Mapping) or hooks_of(kind) is not None
+        takes_any = kind is object or issubclass(kind, Mapping)
         return (0, sys.maxsize) if takes_any else None
     names = {field.name for field in fields}
     if _has_aliases(kind):

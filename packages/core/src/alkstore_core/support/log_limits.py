@@ -39,8 +39,8 @@ def _shorten_record(record: logging.LogRecord) -> bool:
     if record.exc_info and (error := record.exc_info[1]) is not None:
         linked = _linked(error)
         if any(len(_text(each)) + len(_notes(each)) > TEXT_LENGTH for each in linked):
-            copy = _copy_all(linked)
-            record.exc_info = type(copy), copy, record.exc_info[2]
+            # Keep the original class in first place, where Sentry's `ignore_errors` looks for it.
+            record.exc_info = type(error), _copy_all(linked), record.exc_info[2]
     return True
 
 

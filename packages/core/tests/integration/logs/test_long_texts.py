@@ -61,6 +61,7 @@ async def test_a_huge_exception_is_shortened_in_every_part_of_a_record(caplog, k
         assert len(record.getMessage()) < TEXT_LENGTH + 200
         assert len(record.error) <= TEXT_LENGTH
     text = logging.Formatter().formatException(caplog.records[-1].exc_info)
+    assert caplog.records[-1].exc_info[0] is type(error)  # Sentry's `ignore_errors` tests it.
     assert len(text) < 3 * TEXT_LENGTH
     assert all(part in text for part in ("raise error", type(error).__name__, "startxx", "xxend"))
     assert ("direct cause" in text, "During handling" in text) == (

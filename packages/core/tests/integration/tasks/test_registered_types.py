@@ -1,8 +1,12 @@
 """`register_type`, and annotations that name a class which cannot be stored."""
 
 import functools
-from collections.abc import Hashable, Iterable, Sequence
-from dataclasses import dataclass, make_dataclass
+import json
+import os
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, make_dataclass
+from decimal import Decimal
+from fractions import Fraction
 from typing import Literal, Protocol, TypedDict
 from uuid import UUID
 
@@ -14,6 +18,9 @@ from alkstore_core import App, CodecError, current_job, encode_payload, register
 from alkstore_core._codec.registered import REGISTERED
 from alkstore_core.payload import structure
 from alkstore_core.tasks._definition import comparing
+from alkstore_core.tasks._definition.annotations import codec_of
+from alkstore_core.tasks._definition.fingerprints import fingerprints_of
+from alkstore_core.tasks._definition.stable_sets import in_sorted_order
 from alkstore_mem.testing import drain
 
 
@@ -62,9 +69,41 @@ class Derived(Base):
     number: int
 
 
+class Cents(Base):
+    """A class that is stored as a number."""
+
+
+class Charge:
+    """A class that ignores unknown keys, as a model of pydantic 1 does."""
+
+    def __init__(self, amount, **_):
+        self.amount = amount
+
+
+class Payout(Charge):
+    """A class with the same keys."""
+
+
+class Refund(Charge):
+    """A class with one more key."""
+
+    def __init__(self, amount, reason, **_):
+        self.amount, self.reason = amount, reason.strip()
+
+
+@dataclass
+class Fee:
+    """A supported class with the keys of `Charge`."""
+
+    amount: int
+
+
 @pytest.fixture(autouse=True, scope="module")
 def _registered():
     register_type(Base, lambda value: value.text, lambda text, cls: cls(text))
+    register_type(Fraction, str, lambda text, cls: cls(text))
+    register_type(Cents, lambda value: value.text, lambda number, cls: cls(int(number)))
+    register_type(Charge, vars, lambda data, cls: cls(**data))
     yield
     REGISTERED.clear()
 
@@ -152,6 +191,57 @@ def test_sequences_and_unions_with_records():
     assert task_taking(Path | Derived).bind(Path("ab"))._payload == b'{"value":{"path":"ab"}}'
 
 
+@pytest.mark.parametrize(
+    ("union", "data", "kind"),
+    [
+        (Charge | Refund, {"amount": 5, "reason": "x"}, Refund),
+        (Charge | Refund, {"amount": 5, "reason": " x"}, Refund),
+        (Charge | Refund, {"amount": 5}, Charge),
+        (Fee | Refund, {"amount": 5, "reason": "x"}, Refund),
+        (Fee | Refund, {"amount": 5}, Fee),
+        (Charge | int, {"amount": 5, "unknown": 1}, Charge),
+        (Cents | Fraction, 2, Cents),
+        (Cents | Fraction, "2", Fraction),
+        (Cents | float, 2.0, float),
+        (Decimal | Fraction, "0.5", Decimal),
+        (Fraction | int, 2, int),
+        (Fraction | str, "text", str),
+        (Base | int | None, None, type(None)),
+    ],
+)
+def test_a_union_gives_the_member_that_has_stored_the_value(union, data, kind):
+    """A signal or a queue's job has no check at the sender, so the first match is not enough."""
+    assert type(structure(json.dumps(data).encode(), union)) is kind
+
+
+@pytest.mark.parametrize(
+    ("union", "data", "problem"),
+    [
+        (Charge | Payout, {"amount": 5}, "ambiguous"),
+        (Charge | Fee, {"amount": 5}, "ambiguous"),
+        (Money | Tip, "a", "ambiguous"),
+        (Fraction | str, "1/3", "ambiguous"),
+        (Decimal | Fraction, "2", "ambiguous"),
+        (Cents | int, 2, "ambiguous"),
+        (Charge | Refund, {"amount": 5, "reason": None}, "Charge would drop keys"),
+        (Fee | Refund, {"amount": 5, "reason": None}, "Fee would drop keys"),
+        (Charge | Refund, "text", "no member"),
+    ],
+)
+def test_a_union_does_not_guess(union, data, problem):
+    """Neither a value of two members nor an invalid one arrives as another class."""
+    with pytest.raises(CodecError, match=problem):
+        codec_of(union).decode(data)
+
+
+def test_stored_values_are_told_apart_by_their_content():
+    """The order of a set and the check of an idempotency key need more than the class."""
+    bills = [Bill(Money(text)) for text in "bca"]
+    assert [bill.total.text for bill in in_sorted_order(bills)] == ["a", "b", "c"]
+    one, same, other = (fingerprints_of("1", {"x": Base(text)}, {})[1] for text in "aab")
+    assert one == same != other
+
+
 def test_registering_after_a_refusal():
     """The error names `register_type`, which then takes effect although hooks have been cached."""
     kind = type("Late", (), {})
@@ -162,14 +252,29 @@ def test_registering_after_a_refusal():
     assert encode_payload(holder([kind()])) == b'{"items":[1]}'
 
 
-async def test_registering_does_not_hold_workflows_in_flight(store):
-    """A step that got such a value before the deploy replays, although its digest has changed."""
+def test_a_union_that_was_used_before_the_registration():
+    """Its cached hook learns of the new member."""
     kind = type("Late", (), {})
-    holder, app = make_dataclass("Holder", [("item", kind)]), App(store)
+    assert structure(b"1", kind | int) == 1
+    register_type(kind, lambda _: 1, lambda _, cls: cls())
+    with pytest.raises(CodecError, match="ambiguous"):
+        structure(b"1", kind | int)
+
+
+async def test_registering_does_not_hold_workflows_in_flight(store):
+    """Steps replay, whether their values have the new class, an earlier one, or such a field."""
+    kind, app = type("Late", (), {}), App(store)
+    holders = [
+        make_dataclass("Holder", [("item", annotation, *default), ("n", int, 1)])
+        for annotation in (kind, list[kind], kind | None, kind | int, object)
+        for default in ([], [field(default=None)])
+    ]
 
     @app.workflow(keep_result=60)
     async def flow() -> bool:
-        await current_job().step("a", lambda *_: 1, kind(), holder(kind()))
+        values = kind(), Money("a"), Bill(Money("a")), *(each(kind()) for each in holders)
+        await current_job().step("a", lambda *_: 1, *values)
+        await current_job().step("b", lambda: len(values))
         return await current_job().wait_for("go", bool)
 
     ref = await flow.enqueue()
@@ -201,14 +306,16 @@ def test_wrong_arguments_are_refused(arguments):
     [
         Opaque,
         "Opaque",
-        Opaque | None,
-        dict[str, list[Opaque]],
+        set[Opaque],
         make_dataclass("A", [("a", Opaque)]),
+        make_dataclass("B", [("b", list[Opaque] | None)]),
     ],
 )
 def test_an_annotation_that_cannot_be_stored_fails_at_definition(annotation):
     """No call of such a task could be enqueued."""
-    with pytest.raises(TypeError, match=r"argument 'value' of task 't'.*register_type\(Opaque"):
+    with pytest.raises(
+        TypeError, match=r"argument 'value' of task 't'.*register_type\(Opaque.*dict"
+    ):
         task_taking(annotation)
 
 
@@ -217,6 +324,10 @@ class Sized(Protocol):
 
     def count(self, item, /):
         """Count an item."""
+
+
+class Rows(list):
+    """A subclass of a JSON type."""
 
 
 class Row(TypedDict):
@@ -238,6 +349,8 @@ class Tree:
     [
         *(("Undefined", 1), (Sized, [1]), (Hashable, 1), (Iterable[int], [1]), (Opaque | int, 1)),
         *((Literal["a"], "a"), (Row, {"id": 1}), (Tree, Tree([])), (None, None)),
+        *((Opaque | None, None), (Rows, Rows([1])), (dict[str, Opaque], {}), (complex, 1.5)),
+        *((Sequence[Opaque], []), (Iterator[int], [1]), (os.PathLike, "a")),
         (pydantic.HttpUrl, "https://example.org"),
     ],
 )
@@ -259,7 +372,10 @@ def test_only_what_must_be_stored_is_checked():
     def wrapper(*args, **kwargs):
         return injected(Opaque(), *args, **kwargs)
 
+    def nothing() -> Opaque | None: ...
+
     app.task(wrapper, name="a")
+    app.task(nothing, keep_result=60)
     with pytest.raises(TypeError, match="register_type"):
         app.task(optional, name="b").bind(Opaque())
     with pytest.raises(TypeError, match=r"the result of .*optional cannot be stored"):

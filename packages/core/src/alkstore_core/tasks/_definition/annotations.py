@@ -242,7 +242,8 @@ class ValueCodec:
             raise TypeError(
                 f"{self._owner} cannot be stored, because {kind.__name__} is not a supported type; "
                 f"call register_type({kind.__name__}, ...) before you define the task, or annotate "
-                "and pass something else, such as an id"
+                "and pass something else, such as an id; if the value is plain JSON already, "
+                "annotate it as such, for example as dict or str"
             )
 
     def _evaluate(self) -> Any:

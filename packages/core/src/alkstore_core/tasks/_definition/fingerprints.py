@@ -16,6 +16,7 @@ from typing import Any, Final, TypeAlias, get_origin
 
 import attrs
 
+from alkstore_core._codec.decoding import is_registered
 from alkstore_core._codec.fields import (
     SCALARS,
     fields_of,
@@ -27,7 +28,7 @@ from alkstore_core._codec.fields import (
     state_of,
 )
 from alkstore_core._job_records.ids import digest
-from alkstore_core.tasks._definition.comparing import is_encodable, text_of
+from alkstore_core.tasks._definition.comparing import is_encodable, stored_text_of
 
 Fingerprints: TypeAlias = tuple[str, ...]
 """Two calls have the same arguments if they share one of these. It is empty if they are unknown."""
@@ -73,7 +74,7 @@ def _leaf(value: object) -> str:
     elif isinstance(value, datetime) and value.utcoffset() is not None:
         value = value.astimezone(UTC)
     # `text_of` omits a value that only pydantic can store, such as a URL.
-    return text_of(value) if is_encodable(kind) else ascii(str(value))
+    return stored_text_of(value) if is_encodable(kind) or is_registered(kind) else ascii(str(value))
 
 
 def _without_defaults(values: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:

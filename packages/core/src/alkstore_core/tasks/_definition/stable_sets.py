@@ -10,7 +10,7 @@ from collections.abc import Set as AbstractSet
 from typing import TYPE_CHECKING, Any, Final, Self
 
 from alkstore_core._codec.fields import SCALARS, fields_of, is_model, may_contain
-from alkstore_core.tasks._definition.comparing import text_of
+from alkstore_core.tasks._definition.comparing import stored_text_of
 from alkstore_core.tasks._definition.hashes import has_only_numbers, hash_varies
 
 if TYPE_CHECKING:
@@ -103,7 +103,7 @@ def has_sets(annotation: Any) -> bool:
 
 def in_sorted_order(items: Iterable[Any]) -> list[Any]:
     """Sort items of any class in the same way in every process."""
-    return sorted(items, key=lambda item: item if type(item) is str else text_of(item))
+    return sorted(items, key=lambda item: item if type(item) is str else stored_text_of(item))
 
 
 def replace_sets(value: Any, replace: Callable[[str, Any], Any], path: str = "") -> Any:
@@ -158,5 +158,7 @@ class _Replacer:
 
     def _changes(self, path: str, parts: Iterable[tuple[Any, Any]]) -> dict[Any, Any]:
         containers = ((key, old) for key, old in parts if type(old) not in SCALARS)
-        pairs = ((key, old, self.visit(f"{path}/{text_of(key)}", old)) for key, old in containers)
+        pairs = (
+            (key, old, self.visit(f"{path}/{stored_text_of(key)}", old)) for key, old in containers
+        )
         return {key: new for key, old, new in pairs if new is not old}
