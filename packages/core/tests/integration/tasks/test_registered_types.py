@@ -219,6 +219,7 @@ def test_a_union_gives_the_member_that_has_stored_the_value(union, data, kind):
     [
         (Charge | Payout, {"amount": 5}, "ambiguous"),
         (Charge | Fee, {"amount": 5}, "ambiguous"),
+        (Charge | Fee | make_dataclass("Tax", [("amount", int)]), {"amount": 5}, "ambiguous"),
         (Money | Tip, "a", "ambiguous"),
         (Fraction | str, "1/3", "ambiguous"),
         (Decimal | Fraction, "2", "ambiguous"),
