@@ -387,3 +387,9 @@ def test_a_function_with_other_parameters_is_refused():
     """Otherwise the mistake would show only at the first enqueue, as an invalid argument."""
     with pytest.raises(TypeError, match=r"structure must be a function of \(data, cls\)"):
         register_type(type("Unit", (), {}), str, lambda _data: None)
+
+
+def test_a_class_that_needs_no_registration_is_still_compared_by_value():
+    """Its digests stay those of a process that has registered nothing."""
+    holder = make_dataclass("Holder", [("id", int | str), ("item", Money | int, 1)])
+    assert comparing.text_of(holder(2)) == "{'id':2,'item':1}"
