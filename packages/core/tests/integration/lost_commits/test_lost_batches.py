@@ -106,3 +106,20 @@ async def test_lost_successes_of_children(bank, loses, monkeypatch):
     await Fleet(bank.store).pause("child")
     await assert_starts_over(bank, await parent.enqueue(), loses)
     assert bank.ledger() == ["debit", "credit"]
+
+
+async def test_a_run_does_not_remember_each_child(bank):
+    """The run that deletes a million results would otherwise need 200 MB for their keys."""
+    remembered = []
+
+    @bank.task()
+    async def child():
+        pass
+
+    @bank.task(name="parent")
+    def parent():
+        (job := current_job()).batch_sync("rows", lambda: [child.bind()] * 3)
+        remembered.extend(key for key, _ in job._context.basis()._sent)
+
+    assert (await bank.finish(await parent.enqueue())).state == "succeeded"
+    assert {key.partition("/")[0] for key in remembered} == {"calls"}

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import astuple
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import TaskFailed
 from alkstore_core._state.flows.counting import ChildCounts, Cursor, count, cursor_key
@@ -20,10 +20,15 @@ from alkstore_core.worker._tasks.workflows.engine.advice import other_kind
 from alkstore_core.worker._tasks.workflows.engine.batch_calls import calls_in, page_key
 
 if TYPE_CHECKING:
+    from collections.abc import AsyncIterator
+
     from alkstore_core._store.records import Records
     from alkstore_core.spi import Session, StoredRecord
     from alkstore_core.support.pacer import Pacer
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+PAGES_PER_COMMIT: Final = 20
+"""How many pages to delete at once. Each can have a megabyte."""
 
 
 async def batch(point: Checkpoint, listed: dict[str, Any], check: bool) -> ChildCounts:
@@ -150,18 +155,30 @@ async def _collect(point: Checkpoint, base: str, total: int) -> None:
     write = point.write("value", base=base, at=[now, 0], counts=astuple(counts), failed=failed)
     await children.save_outcome(point, write, base, counts, have_ended)
     if not point.workflow.peek(write.key)["failed"]:
-        for prefix in (page_key(base), CHILD_PREFIX + base):
-            await point.on_store(partial(_discard_all, prefix))
+        await point.on_store(partial(_discard_pages, base))
+        await point.on_store(partial(_discard_results, base))
 
 
 async def _count(session: Session, base: str, total: int, now: int) -> ChildCounts:
     return (await count(session, {base: Cursor.at_end(total)}, now))[base]
 
 
-async def _discard_all(prefix: str, records: Records) -> None:
-    after, pacer = "", records.runtime.pacer()
+async def _discard_pages(base: str, records: Records) -> None:
+    async for versions in _versions(records, page_key(base)):
+        await records.discard(versions, PAGES_PER_COMMIT)
+
+
+async def _discard_results(base: str, records: Records) -> None:
+    pacer = records.runtime.pacer()
+    async for versions in _versions(records, CHILD_PREFIX + base):
+        # Use a transaction, because `Basis` would remember each key of a write outside one.
+        async with pacer, records.transaction() as session:
+            await session.discard_records(versions)
+
+
+async def _versions(records: Records, prefix: str) -> AsyncIterator[list[tuple[str, str]]]:
+    """Yield the keys and versions of the records with a prefix, some at a time."""
+    after = ""
     while page := await records.reader().scan_previews(prefix, after, 4 * PAGE, 1):
-        async with pacer:
-            versions = [(each.key, each.version) for each, _ in page]
-            await (await records.writer()).discard_records(versions)
+        yield [(each.key, each.version) for each, _ in page]
         after = page[-1].record.key
