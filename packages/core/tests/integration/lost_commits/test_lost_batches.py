@@ -21,7 +21,7 @@ def small_pages(monkeypatch):
 def declare(bank, before_call=lambda _: None):
     """Return a workflow whose five children each book their number."""
 
-    @bank.task()
+    @bank.task(name="child")
     async def child(number: int):
         await bank.book(str(number))
 
@@ -82,7 +82,7 @@ async def test_lost_successes_of_children(bank, loses, monkeypatch):
             await bank.fail_over_async()
         await save_outcome(*args)
 
-    @bank.task()
+    @bank.task(name="child")
     async def child():
         await bank.book("debit")
 
@@ -112,7 +112,7 @@ async def test_a_run_does_not_remember_each_child(bank):
     """The run that deletes a million results would otherwise need 200 MB for their keys."""
     remembered = []
 
-    @bank.task()
+    @bank.task(name="child")
     async def child():
         pass
 
