@@ -131,7 +131,7 @@ class TestBackoffFunction(OnEveryEngine):
         await raising(app, group, backoff=(script := Script(*answers))).enqueue()
         (handled,) = await drain(app, collect_errors=True)
         assert script.asked == [(OSError, 1), (KeyError, 1)]
-        assert handled.outcome == "dead" if delay is None else await delay_of(store) == delay
+        assert (None if handled.outcome == "dead" else await delay_of(store)) == delay
 
     async def test_steps_follow_it_unless_they_have_a_backoff(self, app, clock):
         """Each failure of a step is one question, also through replays."""
