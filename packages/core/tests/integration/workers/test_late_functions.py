@@ -15,6 +15,7 @@ from alkstore_core._state.consumers import ConsumerKeys, report_in
 from alkstore_core._store.records import Records
 from alkstore_core.support.job_calls import POLL_S
 from alkstore_core.worker._loop.jobs import late_success
+from alkstore_core.worker._loop.jobs.attempts import Attempts
 
 
 class Slow:
@@ -284,6 +285,42 @@ async def test_a_late_success_needs_a_job_that_no_other_worker_has_taken(
         await until(lambda: ("came too late" if is_taken else "saved its success") in caplog.text)
     assert (await queue.get_job(number) is not None) == is_taken
     assert other is None or await other.ack()
+
+
+@on_memory
+async def test_a_late_success_waits_for_the_reply_to_its_workers_own_claim(
+    app, store, clock, slow, caplog, monkeypatch
+):
+    """The freed slot claims the job again, and the first try to save the success comes between."""
+    try_to_save, may_start, tried = late_success._try_to_save, Attempts._may_start, asyncio.Event()
+    queue = store.queue("mail")
+
+    async def is_claimed_again():
+        return (await queue.get_job(number)).attempts == 2
+
+    async def save_after_the_claim(*args):
+        await until(is_claimed_again)
+        try:
+            return await try_to_save(*args)
+        finally:
+            tried.set()
+
+    async def start_after_the_try(self, run):
+        await tried.wait()
+        return await may_start(self, run)
+
+    @app.handler("mail", concurrency=1)
+    def send(_: int) -> None:
+        slow()
+
+    number = await queue.enqueue(1)
+    async with running(app):
+        await lose_the_claim(clock, slow, caplog)
+        monkeypatch.setattr(late_success, "_try_to_save", save_after_the_claim)
+        monkeypatch.setattr(Attempts, "_may_start", start_after_the_try)
+        slow.release.set()
+        await until(lambda: "saved its success" in caplog.text)
+    assert (slow.starts, await queue.get_job(number)) == (1, None)
 
 
 @on_memory

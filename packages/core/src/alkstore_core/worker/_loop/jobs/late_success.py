@@ -6,8 +6,9 @@ acknowledgement, and the job would run again, or be dead if that was its last at
 
 from __future__ import annotations
 
+import asyncio
 import logging
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.cancellation import delete_dead_job
 from alkstore_core._store.fencing import transaction_with_epoch
@@ -23,6 +24,9 @@ if TYPE_CHECKING:
     from alkstore_core.values import Job
     from alkstore_core.worker._loop.jobs.settlements import Batch
     from alkstore_core.worker._loop.state import Run
+
+OWN_CLAIM_POLLS: Final = 100
+OWN_CLAIM_POLL_S: Final = 0.01
 
 _log = logging.getLogger(LOOP_LOGGER)
 
@@ -51,6 +55,26 @@ async def save_late(records: Records, batch: Batch) -> list[Run]:
 async def _save(records: Records, run: Run, ack: Settlement) -> bool:
     if await records.reader().preview_job(ack.queue, run.job.id) is None:
         return False  # It was in time, or has been deleted.
+    had_claim = run.later_claim is not None
+    if await _try_to_save(records, run, ack):
+        return True
+    if had_claim or not await _gets_own_claim(records, run):
+        return False
+    return await _try_to_save(records, run, ack)
+
+
+async def _gets_own_claim(records: Records, run: Run) -> bool:
+    """Wait for `later_claim`, if this worker has just filled the job's free slot with it again."""
+    job = await records.reader().preview_job(run.job.queue, run.job.id)
+    is_own = job is not None and job.worker_id == run.job.worker_id
+    if job and is_own and job.state is JobState.PROCESSING and job.attempts > run.job.attempts:
+        for _ in range(OWN_CLAIM_POLLS):
+            if run.later_claim is None:
+                await asyncio.sleep(OWN_CLAIM_POLL_S)
+    return run.later_claim is not None
+
+
+async def _try_to_save(records: Records, run: Run, ack: Settlement) -> bool:
     async with transaction_with_epoch(records) as (session, epoch):
         if run.epoch not in {None, epoch}:
             return False  # The database may have lost commits on which the job has relied.
