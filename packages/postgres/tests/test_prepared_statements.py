@@ -6,7 +6,7 @@ import pytest
 from sqlalchemy import Column, Integer, MetaData, Table, insert, literal_column
 
 from alkstore_core import DatabaseError
-from alkstore_core.sql.op import Mode
+from alkstore_core.sql.op import Mode, stepwise
 from alkstore_postgres import PostgresOpts, PostgresStore
 
 
@@ -73,7 +73,7 @@ async def test_a_committed_write_with_an_unreadable_result_is_not_repeated(store
         return (yield statement, {}).count
 
     driver = store._runtime.engine._driver
-    driver._stepwise |= {write}
+    stepwise(write)
     # All on one connection, which remembers what the row looked like.
     assert 1 == await driver.run(Mode.WRITE, write)
     await sql.execute("ALTER TABLE alkstore.log ADD COLUMN more int")

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Final
 from sqlalchemy import Text, bindparam, column, func, select, table
 
 from alkstore_core import DatabaseError
+from alkstore_core.sql.op import stepwise
 from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._connection.poolers import holds
 from alkstore_postgres._schema import database_errors, lock_key, upgrade_command
@@ -53,6 +54,7 @@ _BEGIN_HOLDING: Final = (
 )
 
 
+@stepwise
 def missing_indexes(schema: str, revision: str = "head") -> Op[list[str]]:
     """Return the names of the indexes that are absent or whose build has not finished."""
     missing = []

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from sqlalchemy import Boolean, Text, bindparam, case, column, func, literal_column, select, table
 
+from alkstore_core.sql.op import stepwise
 from alkstore_postgres.migrations import REVISION_TABLE, VERSION_TABLE, qualified
 
 if TYPE_CHECKING:
@@ -54,6 +55,7 @@ MISSING: Final = (
 ROLE: Final = select(literal_column("quote_ident(current_user)", Text))
 
 
+@stepwise
 def missing_privileges(schema: str) -> Op[str | None]:
     """Describe what the role lacks of the manual's privileges, as the statements that grant it."""
     lacking: dict[str, list[str]] = {}

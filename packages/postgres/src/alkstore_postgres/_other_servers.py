@@ -13,6 +13,7 @@ from sqlalchemy import Boolean, exists, literal_column, select, table
 
 from alkstore_core import DatabaseError, Finding
 from alkstore_core.sql.drivers.dbapi import Fault
+from alkstore_core.sql.op import stepwise
 from alkstore_core.support.logs import event
 from alkstore_postgres._connection.dedicated import connect_like
 from alkstore_postgres._connection.lease import GRACE
@@ -55,6 +56,7 @@ _NOT_ATOMIC: Final = (
 )
 
 
+@stepwise
 def check_server_kind() -> Op[list[Finding]]:
     """Report a server that is not Postgres, or whose tables are on several nodes."""
     ((has_citus, *matches),) = (yield IDENTIFY, {}).rows

@@ -24,7 +24,7 @@ from alkstore_core import (
 )
 from alkstore_core._process.timers import Backoff
 from alkstore_core._store.records import Records
-from alkstore_core.sql.op import Mode
+from alkstore_core.sql.op import Mode, stepwise
 from alkstore_core.support.failed_writes import not_written
 from alkstore_core.support.logs import Events
 from alkstore_core.worker._loop.jobs.completer import Completer
@@ -163,7 +163,7 @@ async def test_not_written_is_false_after_a_partial_commit(store):
 
     driver = store._runtime.engine.auto._driver
     assert (await failure(driver.run(Mode.WRITE, two_steps))).not_written
-    driver._stepwise |= {two_steps}
+    stepwise(two_steps)
     assert not (await failure(driver.run(Mode.WRITE, two_steps))).not_written
 
 

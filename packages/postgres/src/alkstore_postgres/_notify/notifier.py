@@ -25,6 +25,7 @@ from sqlalchemy import (
     select,
 )
 
+from alkstore_core.sql.op import stepwise
 from alkstore_core.support.logs import event
 from alkstore_core.support.outages import OutageLog, Outages
 from alkstore_core.support.spawning import start_task
@@ -74,6 +75,7 @@ NOTIFY_COMMITTED = select(
 ).where(func.pg_visible_in_snapshot(_xid, func.pg_current_snapshot()))
 
 
+@stepwise
 def notify_committed(wakes: Sequence[tuple[int, str]]) -> Op[set[int]]:
     """Notify the channels of committed transactions; return the ids of all that have ended."""
     xids, names = map(list, zip(*wakes, strict=True))

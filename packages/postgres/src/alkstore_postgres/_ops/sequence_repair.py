@@ -28,6 +28,7 @@ from sqlalchemy import (
 
 from alkstore_core import DatabaseError
 from alkstore_core.sql.expressions import ONE, ZERO
+from alkstore_core.sql.op import stepwise
 from alkstore_core.sql.tables import consumers, dead_jobs, events, jobs
 from alkstore_postgres._ops.expressions import materialized, parts_of, sequence_of
 from alkstore_postgres.migrations import qualified
@@ -140,6 +141,7 @@ def sequences_of(statement: Any) -> frozenset[Table]:
     return frozenset(each for each, (tables, *_) in _SEQUENCES.items() if tables[0].name in names)
 
 
+@stepwise
 def repair_sequences(schema: str) -> Op[None]:
     """Check both sequences afresh, as `SequenceGuard.check` does."""
     guard = SequenceGuard(schema)

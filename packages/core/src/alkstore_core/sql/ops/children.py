@@ -8,6 +8,7 @@ from sqlalchemy import Text, and_, bindparam, false, func, select
 
 from alkstore_core.sql.dialect import unindexed
 from alkstore_core.sql.expressions import argument, up_to
+from alkstore_core.sql.op import stepwise
 from alkstore_core.sql.refs import has_ref_between, ref_in, ref_order
 from alkstore_core.sql.tables import PROCESSING, dead_jobs, jobs, records
 from alkstore_core.support.stored_names import CHILD_PREFIX
@@ -49,6 +50,7 @@ def _range_of(base: str, at: int) -> dict[str, object]:
     return {"first": base + _FIRST_INDEX, "last": base + _LAST_INDEX, "at": at}
 
 
+@stepwise
 def count_children(base: str, at: int) -> Op[tuple[int, int, int]]:
     """Count the unfinished, failed and succeeded children with a ref prefix, in one snapshot."""
     prefix = CHILD_PREFIX + base
@@ -57,6 +59,7 @@ def count_children(base: str, at: int) -> Op[tuple[int, int, int]]:
     return stored - expired, dead + expired, results
 
 
+@stepwise
 def unfinished_child(base: str, at: int, is_last: bool) -> Op[str | None]:
     """Return the ref of the first or last unfinished child with a ref prefix."""
     statement = LAST_UNFINISHED if is_last else FIRST_UNFINISHED
