@@ -9,10 +9,7 @@ from __future__ import annotations
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, ForwardRef, TypeVar
 
-from cattrs import Converter
-
-from alkstore_core._codec.decoding import build_hooks
-from alkstore_core._codec.fields import class_of, is_choice, is_pydantic_dataclass
+from alkstore_core._codec.probing import Probe
 from alkstore_core.support.context_variables import set_to
 
 if TYPE_CHECKING:
@@ -27,27 +24,12 @@ class _QuotedError(Exception):
     pass
 
 
-def _reject_quoted(target: Any) -> Callable[[Any, Any], Any]:
-    if isinstance(target, str | ForwardRef):
-        raise _QuotedError
-    return lambda value, _: value
-
-
-# Whether a quote matters depends on when cattrs builds its hook: at once for `list["Node"]`, but
-# only on use for `Optional["Node"]`. So ask a converter that cannot resolve quotes.
-_probe: Final = Converter(structure_fallback_factory=_reject_quoted)
-_probe.register_structure_hook_factory(
-    lambda target: is_choice(target) or is_pydantic_dataclass(class_of(target)), _reject_quoted
-)
+_probe: Final = Probe(lambda target: isinstance(target, str | ForwardRef), _QuotedError)
 
 
 def has_quoted_class(annotation: Any) -> bool:
     """Return whether a supported annotation has a class that quotes another."""
-    try:
-        build_hooks(annotation, [], _probe)
-    except Exception as error:  # noqa: BLE001 - the probe lacks the decoder's other hooks.
-        return isinstance(error, _QuotedError)
-    return False
+    return _probe.finds(annotation)
 
 
 def ignoring_quoted(compute: Callable[..., T], *args: Any) -> T:
