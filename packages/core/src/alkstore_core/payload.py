@@ -16,7 +16,8 @@ from alkstore_core._codec import accelerated
 from alkstore_core._codec.decoding import build_hooks, decoder
 from alkstore_core._codec.excluded import without_excluded
 from alkstore_core._codec.fields import difference, name_of
-from alkstore_core._codec.jsontree import MAX_DIGITS, encoder_for, to_plain
+from alkstore_core._codec.jsontree import MAX_DIGITS, encoder_for, quick_copy, to_plain
+from alkstore_core._codec.models import is_checked_by_encoder
 from alkstore_core._codec.structuring import structure_value, unstructure
 from alkstore_core._codec.unset import unset_fields
 from alkstore_core.errors import CodecError, InvalidArgument
@@ -160,7 +161,11 @@ def to_json(value: Any, annotation: Any) -> Any:
 
     """
     try:
+        if (tree := _unconverted(value, annotation)) is not None:
+            return tree
         tree = to_plain(value if annotation is Any else unstructure(value, annotation))
+        if is_checked_by_encoder(value, annotation):
+            return tree
         if (problem := difference(value, structure_value(tree, annotation))) is None:
             return tree
     except CodecError:
@@ -173,6 +178,13 @@ def to_json(value: Any, annotation: Any) -> Any:
         f"cannot encode the value as {name_of(annotation)}: {problem}; convert the value or "
         "annotate its exact type"
     )
+
+
+def _unconverted(value: Any, annotation: Any) -> Any:
+    """Return a copy of a value that is its own JSON form and matches its annotation, or `None`."""
+    if accelerated.is_json_type(annotation) and (tree := quick_copy(value)) is not None:
+        return None if accelerated.convert(tree, annotation) is None else tree
+    return None
 
 
 def check_decodable(annotation: Any) -> None:

@@ -23,7 +23,9 @@ from cattrs.errors import StructureHandlerNotFoundError
 from cattrs.gen import make_dict_structure_fn, override
 from cattrs.preconf.json import make_converter
 
+from alkstore_core._codec import base85
 from alkstore_core._codec.fields import (
+    SHOWN_ERRORS,
     class_of,
     fields_of,
     has_fields,
@@ -38,6 +40,7 @@ from alkstore_core._codec.fields import (
 )
 from alkstore_core._codec.hints import quoted_types, written_types
 from alkstore_core._codec.keys import decode_key, split_key_type
+from alkstore_core._codec.long_collections import is_standard_mapping, long_hook, mapping_hook
 from alkstore_core._codec.models import decode_model
 from alkstore_core._codec.registered import hooks_of
 from alkstore_core._codec.text import FORMATS
@@ -136,11 +139,12 @@ def _guard(target: Any) -> Callable[[Any, Any], Any]:
         inner = _original_hook(target)
     if inner is _registered:  # A sequence of the application's may have any form.
         return inner
+    long = inner if split_key_type(target) else long_hook(target, inner, decoder)
 
     def hook(value: Any, _: Any) -> Any:
         if type(value) not in wanted:
             raise OtherTypeError(value, target)
-        return inner(value, target)
+        return long(value, target) if len(value) > SHOWN_ERRORS else inner(value, target)
 
     return hook
 
@@ -168,7 +172,7 @@ def _with_resolved_fields(target: Any, quoted: dict[str, Any]) -> Callable[[Any,
 
 
 def _with_typed_keys(key_type: Any, untyped: Any) -> Callable[[Any, Any], Any]:
-    inner, key_hook = _original_hook(untyped), decoder.get_structure_hook(key_type)
+    inner, key_hook = decoder.get_structure_hook(untyped), decoder.get_structure_hook(key_type)
 
     def decode(tree: Any) -> Any:
         return key_hook(tree, key_type)
@@ -333,6 +337,7 @@ decoder.register_structure_hook(str, _exactly(str))
 decoder.register_structure_hook(int, _exactly(int))
 decoder.register_structure_hook(bool, _exactly(bool))
 decoder.register_structure_hook(float, _float)
+decoder.register_structure_hook(bytes, lambda text, _: base85.decode(text))
 decoder.register_structure_hook(date, _date)
 decoder.register_structure_hook(type(None), _exactly_none)
 decoder.register_structure_hook_func(lambda target: target is object, lambda value, _: value)
@@ -341,5 +346,6 @@ decoder.register_structure_hook_factory(
     is_choice, lambda union: union_decoder(union, decoder, is_registered)
 )
 decoder.register_structure_hook_factory(lambda t: bool(_converted_fields(t)), _with_converters)
+decoder.register_structure_hook_factory(is_standard_mapping, mapping_hook)
 decoder.register_structure_hook_factory(_is_guarded, _guard)
 decoder.register_structure_hook_func(is_model, decode_model)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
+import sys
 from typing import Any, Literal, TypeVar
 
-from alkstore_core._codec.accelerated import PLAIN_FLOATS
+from alkstore_core._codec import accelerated
 from alkstore_core._codec.decoding import is_registered, lacks_support
 from alkstore_core._codec.structuring import MAX_DEPTH, has_fields, unstructure
 from alkstore_core.errors import CodecError
@@ -14,13 +15,15 @@ MAX_DIGITS = 4300
 _TOO_BIG = 10**MAX_DIGITS
 _SHOWN_STEPS = 20
 _EXACT = frozenset({str, int, bool, type(None)})
-_SMALLEST, _TOO_LARGE = PLAIN_FLOATS
+_SMALLEST, _TOO_LARGE = accelerated.PLAIN_FLOATS
+_QUICK_DEPTH = 50
+"""Deeper values take the general path, which finds out whether Python can recurse that far."""
 
 T = TypeVar("T")
 Path = tuple[str | int, ...]
 
 
-def encoder_for(value: Any) -> Literal["accelerated", "standard"] | None:  # noqa: C901, PLR0912 - calls would cost more than the walk.
+def encoder_for(value: Any, depth: int = MAX_DEPTH) -> Literal["accelerated", "standard"] | None:  # noqa: C901, PLR0912 - calls would cost more than the walk.
     """Choose the encoder for a value: msgspec ("accelerated") or `json` ("standard").
 
     Return `None` if the value contains a non-JSON type or a cycle, or is nested too deeply. Invalid
@@ -32,7 +35,7 @@ def encoder_for(value: Any) -> Literal["accelerated", "standard"] | None:  # noq
     if kind is not dict and kind is not list:
         return "standard" if kind is float else None
     level, exponents = [value], False
-    for _ in range(MAX_DEPTH):
+    for _ in range(depth):
         deeper = []
         for container in level:
             items = container
@@ -58,6 +61,21 @@ def encoder_for(value: Any) -> Literal["accelerated", "standard"] | None:  # noq
     return None
 
 
+def quick_copy(value: Any) -> Any:
+    """Return what `to_plain` would for a list or dict that has only JSON types, or else `None`."""
+    if type(value) not in {list, dict} or sys.get_int_max_str_digits() != MAX_DIGITS:
+        return None
+    if (encoder := encoder_for(value, _QUICK_DEPTH)) is None:
+        return None
+    try:
+        data = accelerated.encode(value)  # This rejects lone surrogates and huge integers.
+        if encoder == "standard" and accelerated.decode(data) != value:
+            return None  # NaN or infinity has become null.
+    except accelerated.REJECTED:
+        return None
+    return accelerated.copy(value)
+
+
 def to_plain(value: Any) -> Any:
     """Return an equal copy that uses only JSON types. Classes with fields become dicts.
 
@@ -69,7 +87,7 @@ def to_plain(value: Any) -> Any:
         value = unstructure(value)
         if encoder_for(value):
             return value
-    return _plain(value, (), frozenset())
+    return quick_copy(value) or _plain(value, (), frozenset())
 
 
 def _plain(value: Any, path: Path, above: frozenset[int]) -> Any:

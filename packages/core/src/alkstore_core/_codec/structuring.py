@@ -11,7 +11,15 @@ from cattrs import transform_error
 
 from alkstore_core._codec.decoding import OtherTypeError, decoder
 from alkstore_core._codec.encoding import encoder
-from alkstore_core._codec.fields import SCALARS, fields_of, has_fields, is_model, name_of
+from alkstore_core._codec.fields import (
+    LEAVES,
+    SCALARS,
+    SHOWN_ERRORS,
+    fields_of,
+    has_fields,
+    is_model,
+    name_of,
+)
 from alkstore_core.errors import CodecError
 from alkstore_core.integers import with_article
 
@@ -61,16 +69,16 @@ def structure_value(value: Any, target: Any) -> Any:
     except Exception as error:  # noqa: BLE001 - user classes and hooks can raise anything.
         # cattrs' errors quote the payload, so describe them instead of chaining them.
         places = transform_error(error, format_exception=_describe_error)
-    raise CodecError(f"cannot decode the payload as {name_of(target)}: {'; '.join(places[:5])}")
+    shown = "; ".join(places[:SHOWN_ERRORS])
+    raise CodecError(f"cannot decode the payload as {name_of(target)}: {shown}")
 
 
 def _is_bounded(value: Any) -> bool:
     level = [value]
     for _ in range(MAX_DEPTH):
         # Deduplicate, or a cycle with several references would double the list at each level.
-        parts = (part for item in level for part in _parts(item))
-        level = list({id(part): part for part in parts if type(part) not in SCALARS}.values())
-        if not level:
+        parts = {id(p): p for item in level for p in _parts(item) if type(p) not in SCALARS}
+        if not (level := list(parts.values())):
             return True
     return False
 
@@ -85,6 +93,10 @@ def _walked_fields(kind: Any) -> list[str] | None:
 def _parts(value: Any) -> Iterable[Any]:
     if type(value) is list:
         return value
+    if type(value) in LEAVES:
+        return ()
+    if type(value) is dict:
+        return value.values()
     names = _walked_fields(value.__class__)
     if names is not None:
         return [getattr(value, name, None) for name in names]

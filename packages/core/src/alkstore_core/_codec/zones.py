@@ -16,8 +16,10 @@ from typing import TYPE_CHECKING, Any, Final
 from zoneinfo import ZoneInfo
 
 from alkstore_core._codec.fields import (
+    LEAVES,
     attributes_of,
     has_fields,
+    is_flat_model,
     is_pydantic,
     may_contain,
     state_of,
@@ -28,6 +30,7 @@ if TYPE_CHECKING:
 
 Zones = dict[str, list[Any]]
 _Time = datetime | time
+_TIMELESS: Final = LEAVES - {datetime}
 _DICT_VALUE: Final = ".1"
 """Follows the key in the path of a dictionary's value, which is the second item of a pair."""
 
@@ -112,6 +115,8 @@ def _map_times(
     value: Any, change: Callable[[str, _Time], _Time], path: str = "$", after_field: str = ""
 ) -> Any:
     """Apply `change` to each time. Copy the containers that change, but update classes in place."""
+    if type(value) in _TIMELESS or is_flat_model(value, _TIMELESS):
+        return value
     if isinstance(value, _Time):
         return change(path, value)
     if has_fields(type(value)):
