@@ -67,6 +67,26 @@ async def local(bench: Bench) -> AsyncIterator[Sample]:
                 yield sample
 
 
+@workload("backlog", engines=["localstores"])
+async def backlog(bench: Bench) -> AsyncIterator[Sample]:
+    """Compare the CPU time to receive from a `LocalQueue` of 100,000 messages and of 200."""
+    from alkstore_localstores import LocalQueue
+
+    calls, seconds = bench.count(100), []
+    for size in (bench.count(100_000), bench.count(200)):
+        with tempfile.TemporaryDirectory() as home:
+            async with LocalQueue(home) as queue:
+                for done in range(0, size, 1000):
+                    await asyncio.gather(*map(queue.send, range(done, min(size, done + 1000))))
+                await queue.receive()
+                start = time.process_time()
+                for _ in range(calls):
+                    await queue.receive()
+                seconds.append((time.process_time() - start) / calls)
+    large, small = (1000 * each for each in seconds)
+    yield Sample("receive, large backlog / small", "ms of CPU", large, small, at_most=2)
+
+
 @workload("http", engines=["localstores"])
 async def http(bench: Bench) -> AsyncIterator[Sample]:
     """Send messages through `LocalHttpQueue` to a queue owner in another process."""

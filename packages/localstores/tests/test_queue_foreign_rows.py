@@ -130,5 +130,5 @@ async def test_receive_finds_a_message_while_another_call_records_undecodable_ro
     """
     await queue.send_batch(range(6))
     await change(queue, "UPDATE messages SET payload_type = 'odd' WHERE id < 6")
-    found = await queue._file.run(Mode.WRITE, queue_ops.receive, 1, Growing())
+    found = await queue._file.run(Mode.WRITE, queue_ops.receive, 1, Growing(), queue_ops.Ordered())
     assert [message.payload for message in found.messages] == [5]

@@ -10,6 +10,30 @@ FROM messages
 WHERE messages.visible_at <= :now ORDER BY messages.enqueued_at, messages.id
  LIMIT :limit OFFSET 0;
 
+-- BACKLOG
+SELECT messages.id
+FROM messages
+WHERE messages.visible_at <= :now
+ LIMIT 1 OFFSET 500;
+
+-- DUE_BY_ID
+SELECT messages.id
+FROM messages
+WHERE (messages.id NOT IN (SELECT other.id
+FROM messages AS other
+WHERE other.visible_at > :now)) ORDER BY messages.id
+ LIMIT :limit OFFSET 0;
+
+-- ORDER
+SELECT (SELECT min(messages.id) AS min_1
+FROM messages) AS anon_1, (SELECT max(messages.id) AS max_1
+FROM messages) AS anon_2, (SELECT max(messages.id) AS max_2
+FROM messages
+WHERE messages.id > :id AND messages.enqueued_at < (SELECT other.enqueued_at
+FROM messages AS other
+WHERE other.id < messages.id ORDER BY other.id DESC
+ LIMIT 1 OFFSET 0)) AS anon_3;
+
 -- LOOK
 SELECT CAST(messages.payload_type AS BLOB) AS payload_type, CAST(messages.payload_data AS BLOB) AS payload_data, CASE WHEN (typeof(messages.attempt) = 'integer') THEN messages.attempt END AS anon_1
 FROM messages

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import json
+from json.encoder import encode_basestring
 from typing import Any, NamedTuple, NoReturn
 
 from alkstore_localstores.errors import INVALID_INPUT, LocalStoreError
@@ -28,13 +29,12 @@ class Version(NamedTuple):
 
 def version_token(key: str, backend: str, expires_at: int | None) -> str:
     """Encode a row's version and expiry as a token."""
-    fields = {
-        "format": TOKEN_FORMAT,
-        "key": key,
-        "backendVersion": backend,
-        "expiresAtMillis": expires_at,
-    }
-    return _encode(fields)
+    # A scan encodes one for each entry, and `json.dumps` would take most of its time.
+    return _base64(
+        f'{{"format":{TOKEN_FORMAT},"key":{encode_basestring(key)},'
+        f'"backendVersion":{encode_basestring(backend)},'
+        f'"expiresAtMillis":{"null" if expires_at is None else expires_at}}}'
+    )
 
 
 def read_version(token: Any, key: str) -> Version:
@@ -54,7 +54,8 @@ def read_version(token: Any, key: str) -> Version:
 
 def cursor_after(prefix: str, last_key: str) -> str:
     """Encode a cursor that continues a prefix scan after `last_key`."""
-    return _encode({"version": CURSOR_VERSION, "prefix": prefix, "last_key": last_key})
+    fields = {"version": CURSOR_VERSION, "prefix": prefix, "last_key": last_key}
+    return _base64(json.dumps(fields, separators=(",", ":"), ensure_ascii=False))
 
 
 def read_cursor(given: Any, prefix: str) -> str:
@@ -72,8 +73,7 @@ def read_cursor(given: Any, prefix: str) -> str:
     return last_key
 
 
-def _encode(fields: dict[str, Any]) -> str:
-    text = json.dumps(fields, separators=(",", ":"), ensure_ascii=False)
+def _base64(text: str) -> str:
     return base64.urlsafe_b64encode(text.encode()).rstrip(b"=").decode()
 
 

@@ -49,6 +49,7 @@ class LocalQueue(Queue):
         # Maps the id of each undecodable message to the reason, so that it is logged once and then
         # skipped. Ids are never reused, so an entry cannot hide a newer message.
         self._broken: dict[int, str] = {}
+        self._ordered = queue_ops.Ordered()
 
     @property
     def data_dir(self) -> str:
@@ -68,6 +69,7 @@ class LocalQueue(Queue):
     async def close(self) -> None:
         """Wait for pending operations and close the file. Idempotent."""
         await self._file.close()
+        self._ordered = queue_ops.Ordered()  # The file may be replaced before it is opened again.
 
     async def purge(self) -> None:
         """Delete all messages, including leased ones.
@@ -97,7 +99,10 @@ class LocalQueue(Queue):
         return [SENT] * len(payloads)
 
     async def _receive(self, max_messages: int) -> list[QueueMessage]:
-        found = await self._file.run(Mode.WRITE, queue_ops.receive, max_messages, self._broken)
+        found = await self._file.run(
+            Mode.WRITE, queue_ops.receive, max_messages, self._broken, self._ordered
+        )
+        self._ordered = found.ordered
         for row in found.broken:
             self._report(row)
         return found.messages

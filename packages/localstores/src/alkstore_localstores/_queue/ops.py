@@ -99,6 +99,33 @@ DUE = (
     .limit(_limit)
     .offset(_zero)
 )
+_other = messages.alias("other")
+# No index has the order of `DUE`, so it reads every due row. With a backlog, `DUE_BY_ID` gives the
+# same result much sooner, provided that the clock has not gone back between any two sends.
+BACKLOG = select(messages.c.id).where(_due).limit(_one).offset(literal_column("500", BigInteger))
+DUE_BY_ID = (
+    select(messages.c.id)
+    # Find the leased rows in the index. In the table, `visible_at` lies behind the payload.
+    .where(messages.c.id.not_in(select(_other.c.id).where(_other.c.visible_at > NOW)))
+    .order_by(messages.c.id)
+    .limit(_limit)
+    .offset(_zero)
+)
+_previous_time = (
+    select(_other.c.enqueued_at)
+    .where(_other.c.id < messages.c.id)
+    .order_by(_other.c.id.desc())
+    .limit(_one)
+    .offset(_zero)
+)
+ORDER = select(
+    select(func.min(messages.c.id)).scalar_subquery(),
+    select(func.max(messages.c.id)).scalar_subquery(),
+    select(func.max(messages.c.id))
+    .where(messages.c.id > _id, messages.c.enqueued_at < _previous_time.scalar_subquery())
+    .scalar_subquery(),
+)
+"""The first id, the last id, and the last row after `id` that is older than the row before it."""
 LOOK = select(
     _as_written(messages.c.payload_type),
     _as_written(messages.c.payload_data),
@@ -173,11 +200,22 @@ class Broken(NamedTuple):
     reason: str
 
 
+class Ordered(NamedTuple):
+    """A range of ids in which `enqueued_at` never decreases.
+
+    That stays true, because a row's time never changes and its id is never used again.
+    """
+
+    first: int = _ROW_IDS.start
+    last: int = _ROW_IDS.start
+
+
 class Received(NamedTuple):
-    """The messages that a receive claimed, and the undecodable rows that it found."""
+    """The messages that a receive claimed, and what it found out about other rows."""
 
     messages: list[QueueMessage]
     broken: list[Broken]
+    ordered: Ordered
 
 
 def send(payload: Payload) -> Op[None]:
@@ -204,17 +242,23 @@ def _send_each(calls: Sequence[tuple[Payload]]) -> Op[list[None]]:
     return [None] * len(calls)
 
 
-def receive(count: int, known_broken: Collection[int]) -> Op[Received]:
+def receive(count: int, known_broken: Collection[int], ordered: Ordered) -> Op[Received]:
     """Claim up to `count` messages in the order they were sent.
 
     Undecodable rows are left unchanged. Rows whose ids are in `known_broken` are skipped without
-    being read. Another thread may add ids to `known_broken` while this runs.
+    being read. Another thread may add ids to `known_broken` while this runs. `ordered` comes from
+    an earlier receive that has been committed, and saves checking those rows again.
     """
-    found = Received([], [])
+    statement = DUE
+    if (yield BACKLOG, {}).rows:
+        first, last, set_back = (yield ORDER, {"id": ordered.last}).rows[0]
+        ordered = Ordered(ordered.first if set_back is None else set_back, last)
+        statement = DUE_BY_ID if ordered.first <= first else DUE
+    found = Received([], [], ordered)
     skip: set[int] = set()
     while len(found.messages) < count:
         limit = count - len(found.messages) + len(known_broken) + len(skip)
-        due = (yield DUE, {"limit": limit}).rows
+        due = (yield statement, {"limit": limit}).rows
         fresh = [id_ for (id_,) in due if id_ not in skip and id_ not in known_broken]
         if not fresh and len(due) < limit:
             break
