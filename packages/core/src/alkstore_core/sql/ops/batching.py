@@ -90,7 +90,8 @@ INSERT_MIXED = (
 """Inserts jobs that each have their own options and headers."""
 
 
-def _insert_jobs(calls: Sequence[tuple[str, Sequence[bytes], JobSpec]]) -> Op[list[list[int]]]:
+def insert_together(calls: Sequence[tuple[str, Sequence[bytes], JobSpec]]) -> Op[list[list[int]]]:
+    """Run several `insert_jobs` calls for one queue."""
     queue, _, spec = calls[0]
     if all(call[2] is spec or call[2] == spec for call in calls):
         payloads = [payload for call in calls for payload in call[1]]
@@ -126,7 +127,7 @@ def _ack(calls: Sequence[tuple[str, Sequence[Claim]]]) -> Op[list[int]]:
 
 
 MERGES: Mapping[Callable[..., Op[Any]], Merge] = {
-    queues.insert_jobs: Merge(itemgetter(0), _insert_jobs, jobs_size),
+    queues.insert_jobs: Merge(itemgetter(0), insert_together, jobs_size),
     queues.ack: Merge(itemgetter(0), _ack),
     streams.append: Merge(itemgetter(0), _append, events_size),
 }
