@@ -1,4 +1,4 @@
-"""A plain enqueue on Django's connection outside `atomic` is one statement."""
+"""On Django's connection outside `atomic`, a plain enqueue and a status need no BEGIN."""
 
 import django.db
 import psycopg
@@ -6,8 +6,11 @@ import pytest
 from django.db import transaction
 from join_clients import _django
 
-from alkstore_core import DatabaseError
+from alkstore_core import DatabaseError, EnqueueOpts
+from alkstore_core._state.status import read_outcomes, read_status
 from alkstore_core._store.joined import JoinedStore
+from alkstore_core._store.records import Records
+from alkstore_core.support.stored_names import REF_HEADER
 from alkstore_core.sync import SyncStore
 from alkstore_postgres import PostgresStore, _session
 from alkstore_postgres._adapters.for_psycopg import _Psycopg
@@ -15,6 +18,7 @@ from alkstore_postgres._connection import batching
 
 pytestmark = [pytest.mark.slow, pytest.mark.oldest]
 
+REF = "a" * 32
 JOBS = "alkstore.__alkstore_jobs"
 
 
@@ -29,6 +33,11 @@ class Site:
         """Enqueue jobs in one call."""
         self.sent.clear()
         return self.view.run_blocking(self.view.queue("q").enqueue_many(range(count)))
+
+    def read(self, function, *arguments):
+        """Call a function that reads about a job."""
+        self.sent.clear()
+        return self.view.run_blocking(function(Records(self.view), *arguments))
 
     def failure(self, count=1):
         """Return the message of an enqueue that must fail, with Django's error as its cause."""
@@ -208,3 +217,43 @@ def test_a_block_that_may_write_again_has_a_transaction(site):
     site.view.join(django.db.connection).enqueue_tx("q", 1)
 
     assert site.sent == ["BEGIN", "INSERT", "COMMIT"]
+
+
+@pytest.mark.parametrize("level", ["read committed", "repeatable read", "serializable"])
+def test_status_and_result_are_read_without_begin(site, level):
+    """The job and its records take one statement each, at any default isolation level."""
+    site.own(f"SET default_transaction_isolation = '{level}'")
+    enqueue = site.view.queue("q").enqueue(1, EnqueueOpts(headers={REF_HEADER: REF}))
+    site.view.run_blocking(enqueue)
+
+    assert site.read(read_status, REF)[0].state == "pending"
+    assert site.sent == ["SELECT", "SELECT"]
+    assert site.read(read_outcomes, "other", [REF]) == {REF: {}}
+    assert site.sent[:2] == ["SELECT", "SELECT"]
+
+
+def test_stream_is_still_read_at_read_committed(site):
+    """A read that depends on the isolation level keeps its own transaction."""
+    site.own("SET default_transaction_isolation = 'repeatable read'")
+
+    assert site.view.run_blocking(site.view.stream("s").read_since(0, 1)) == []
+
+
+@pytest.mark.parametrize("error", [psycopg.errors.SerializationFailure, psycopg.OperationalError])
+def test_failed_read_is_retried_or_is_a_plain_failure(site, monkeypatch, error):
+    """A serialization failure is retried at READ COMMITTED. No error leaves a write in doubt."""
+    site.read(read_status, REF)
+    execute = _Psycopg.execute
+
+    def fail_once(*_):
+        monkeypatch.setattr(_Psycopg, "execute", execute)
+        raise error
+
+    monkeypatch.setattr(_Psycopg, "execute", fail_once)
+
+    if error is psycopg.errors.SerializationFailure:
+        assert site.read(read_status, REF)[0].state == "unknown"
+        assert site.sent[:3] == ["BEGIN", "SELECT", "COMMIT"]
+    else:
+        with pytest.raises(DatabaseError, match="an operation on the database failed"):
+            site.read(read_status, REF)

@@ -13,6 +13,7 @@ from sqlalchemy.dialects.postgresql.psycopg import PGDialect_psycopg
 
 from alkstore_core.sql.joining.adapters import state_of
 from alkstore_core.sql.op import Result
+from alkstore_core.sql.ops import job_control, record_previews
 from alkstore_postgres._adapters.adapter import PostgresAdapter, first_row
 from alkstore_postgres._ops.queues import insert_as_json
 
@@ -74,8 +75,13 @@ class _Psycopg(PostgresAdapter):
         return await super().prepare(mode, op)
 
     def commits_alone(self, op: Callable[..., Op[Any]]) -> bool:
-        # This insert reads no rows, so it is correct at any isolation level.
-        return op is insert_as_json and not self._in_pipeline()
+        # These are correct at any isolation level: the insert reads no rows, and the reads of a
+        # job's status and result take no row locks.
+        return not self._in_pipeline() and (
+            op is insert_as_json
+            or op is job_control.locate_jobs
+            or op in {record_previews.get_previews, record_previews.scan_previews}
+        )
 
     async def has_rolled_back(self, error: Exception) -> bool:
         if isinstance(error, psycopg.errors.InvalidSqlStatementName):
