@@ -12,6 +12,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.repeat]
 # These unpack and compile the last release, which is slow.
 AGAINST_RELEASE = {"checkpoints", "last-release"}
 
+# One launches a separate tool, and the other starts the workers of two releases at any scale.
+LEFT_OUT = {"contract", "default-worker"}
+
 
 def _bench(*arguments, engine="postgres"):
     command = [sys.executable, "-m", "benchmarks", engine, *arguments]
@@ -32,7 +35,7 @@ def test_benchmark_workloads_report_measurements_in_a_tiny_run(
     workload in the list reports a measurement above zero.
     """
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", server_url)
-    every, shared = _workloads("postgres") - {"contract"}, _workloads("sqlite")
+    every, shared = _workloads("postgres") - LEFT_OUT, _workloads("sqlite")
     own = every - shared - AGAINST_RELEASE
     names = {"own": own, "shared": every & shared, "against_release": AGAINST_RELEASE}[part]
     output = tmp_path / "bench.json"

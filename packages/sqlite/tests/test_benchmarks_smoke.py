@@ -20,10 +20,12 @@ def _bench(*arguments):
 @pytest.mark.timeout(300)
 def test_every_workload_is_measured(tmp_path, monkeypatch):
     """The SQLite benchmark script is run at a tiny scale, and each workload reports a measurement
-    above zero. The workload named `contract` is left out, because it launches a separate tool.
+    above zero. The workload named `contract` is left out, because it launches a separate tool, and
+    `default-worker`, because starting the workers of two releases is slow at any scale.
     """
     monkeypatch.setenv("TESTS_LAZY_GC", "1")  # See .ci/lazy_gc.py.
-    names = {line.split()[0] for line in _bench("--list").splitlines()} - {"contract"}
+    names = {line.split()[0] for line in _bench("--list").splitlines()}
+    names -= {"contract", "default-worker"}
     if importlib.util.find_spec("alkstore_mem") is None:
         names.remove("eager")
     output = tmp_path / "bench.json"
