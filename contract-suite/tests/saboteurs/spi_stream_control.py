@@ -28,6 +28,7 @@ _PATCHES = {
     "count": arguments("count_events", lambda stream, after, *rest: (stream, after - 1, *rest)),
     "delete": primitive("delete_consumer", _deletes_in_every_stream),
     "issued": primitive("last_issued_offset", _highest_stored),
+    "many": arguments("count_events_many", lambda ranges, limit: (sorted(ranges), limit)),
     "set": primitive("set_offset", lambda real, *args: real.save_offset(*args)),
     "since": primitive("first_offset_since", _first_by_time),
     "transaction": nothing("delete_consumer", value=True, where="tx"),

@@ -174,3 +174,26 @@ async def transaction(case: Case, method: str) -> None:
             await tx.rollback()
             if waiting is not None:
                 await end(waiting)
+
+
+@_prop("spi.stream_control.many")
+async def many(case: Case, mode: str) -> None:
+    """The methods that read many streams answer as those for one stream do."""
+    on = await direct(case, mode)
+    session = on.session
+    first, second, _, last = await _publish(on, [WIDE + 2, WIDE, WIDE + 4, 0])
+    for stream in (on.name, on.other, on.text("0")):
+        for consumer, offset in (("b", second), ("a", WIDE)):
+            await session.save_offset(stream, on.text(consumer), offset)
+    streams = [on.other, on.text("empty"), on.name]
+    bounds = {stream: await session.bounds(stream) for stream in streams}
+    expect_equal(await session.bounds_many(streams), bounds, "bounds_many")
+    found = sorted(await session.list_consumers_many(streams), key=lambda each: each.stream)
+    listed = [each for stream in sorted(streams) for each in await session.list_consumers(stream)]
+    expect_equal(found, listed, "list_consumers_many")
+    if await _is_unsupported(session.count_events(on.name, 0, 0, 1)):
+        return
+    ranges = [(stream, *ends) for ends in ((0, I64_MAX), (first, second)) for stream in streams]
+    ranges.append((on.name, last, I64_MAX))
+    counts = [await session.count_events(*each, 3) for each in ranges]
+    expect_equal(await session.count_events_many(ranges, 3), counts, "count_events_many")

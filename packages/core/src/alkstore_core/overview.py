@@ -96,7 +96,7 @@ async def overview(store: Store, *, idle_tasks: bool = False) -> Overview:
     paused = await read_paused(OptionalRecords(store))
     queues, named_queues = await _queues(store, paused, idle_tasks=idle_tasks)
     locks = await store.locks()
-    streams = [await _stream(store, name, locks) for name in await store.streams()]
+    streams = await _streams(store, await store.streams(), locks)
     schedules = await store.schedules()
     return Overview(
         at=await store.now(),
@@ -181,11 +181,19 @@ async def stream_overview(store: Store, name: str) -> StreamOverview:
         InvalidName, ReservedName: The stream name is not valid.
 
     """
-    return await _stream(store, name, await read_locks(store))
+    (found,) = await _streams(store, [store.stream(name).name], await read_locks(store))
+    return found
 
 
-async def _stream(store: Store, name: str, locks: Sequence[LockInfo] | None) -> StreamOverview:
-    stream = store.stream(name)
-    bounds, details = await read_details(store, stream, await stream.consumers(), locks)
+async def _streams(
+    store: Store, names: Sequence[str], locks: Sequence[LockInfo] | None
+) -> list[StreamOverview]:
+    found = await read_details(store, names, locks)
+    return [_stream(name, *found[name]) for name in names]
+
+
+def _stream(
+    name: str, bounds: StreamBounds, details: tuple[ConsumerDetails, ...]
+) -> StreamOverview:
     consumers = (ConsumerOverview(name=c.name, offset=c.offset, lag=c.lag) for c in details)
     return StreamOverview(name=name, bounds=bounds, consumers=tuple(consumers), details=details)

@@ -25,6 +25,7 @@ NOUNS = (
     "inspection",
     "job_control",
     "locks",
+    "many_streams",
     "monitoring",
     "record_previews",
     "record_pruning",

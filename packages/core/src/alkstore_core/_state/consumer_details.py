@@ -1,4 +1,4 @@
-"""Work out the state and the lag of a stream's consumers."""
+"""Work out the state of a stream's consumers."""
 
 from __future__ import annotations
 
@@ -9,21 +9,20 @@ from attrs import frozen
 from alkstore_core._state.consumers import (
     ConsumerFailure,
     ConsumerKeys,
-    is_past_the_end,
+    past_the_end,
     pause_in,
     report_in,
 )
-from alkstore_core._store.records import OptionalRecords
-from alkstore_core.errors import NotSupported
+from alkstore_core._state.lags import read_lags
+from alkstore_core._store.records import PAGE, OptionalRecords
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core._state.consumers import Pause, Report
-    from alkstore_core.spi import Session
+    from alkstore_core._store.records import Records
     from alkstore_core.store import Store
-    from alkstore_core.streams import StreamHandle
-    from alkstore_core.values import ConsumerPosition, LockInfo, StreamBounds
+    from alkstore_core.values import LockInfo, StreamBounds
 
 ConsumerState = Literal["running", "failing", "stopped", "paused", "offline", "unknown"]
 
@@ -31,9 +30,6 @@ STATES: Final[tuple[ConsumerState, ...]] = (
     *("running", "failing", "stopped"),
     *("paused", "offline", "unknown"),
 )
-
-COUNTED: Final = 100_000
-"""The most events of a stream that are counted for all its consumers. A larger lag is estimated."""
 
 
 @frozen(kw_only=True)
@@ -74,6 +70,9 @@ class ConsumerDetails:
     """Whether no event has had the saved offset yet, so that the consumer skips new events."""
 
 
+_Found = dict[str, tuple["StreamBounds", tuple[ConsumerDetails, ...]]]
+
+
 async def read_locks(store: Store) -> Sequence[LockInfo] | None:
     """Return the locks for `read_details`, or `None` if the role may not read consumers' states."""
     runtime = OptionalRecords(store).runtime
@@ -83,25 +82,35 @@ async def read_locks(store: Store) -> Sequence[LockInfo] | None:
 
 
 async def read_details(
-    store: Store,
-    stream: StreamHandle,
-    positions: Sequence[ConsumerPosition],
-    locks: Sequence[LockInfo] | None,
-) -> tuple[StreamBounds, tuple[ConsumerDetails, ...]]:
-    """Return a stream's bounds, and describe the consumers in `positions`."""
-    records, held = OptionalRecords(store), {lock.name: lock for lock in locks or ()}
+    store: Store, streams: Sequence[str], locks: Sequence[LockInfo] | None
+) -> _Found:
+    """Return each stream's bounds and consumers, with a few statements for each page of streams."""
+    records, found = OptionalRecords(store), _Found()
+    for start in range(0, len(streams), PAGE):
+        found |= await _read_page(records, streams[start : start + PAGE], locks)
+    return found
+
+
+async def _read_page(
+    records: Records, streams: Sequence[str], locks: Sequence[LockInfo] | None
+) -> _Found:
+    session, held = records.runtime.session(), {lock.name: lock for lock in locks or ()}
+    positions = await session.list_consumers_many(streams)
     names = [ConsumerKeys(each.stream, each.consumer) for each in positions]
     wanted = [key for keys in names for key in (keys.report, keys.control)]
     stored = {} if locks is None else {each.key: each async for each in records.get_many(wanted)}
     if stored:
         # A consumer saves its offset before it reports a pause or a stop. It may have done both
         # since `positions` was read, and operators rely on the offset at which it stands.
-        latest = {each.consumer: each for each in await stream.consumers()}
-        positions = [latest.get(each.consumer, each) for each in positions]
+        latest = {(e.stream, e.consumer): e for e in await session.list_consumers_many(streams)}
+        positions = [latest.get((each.stream, each.consumer), each) for each in positions]
     # Read the bounds last, so that a concurrent publish cannot make a lag negative.
-    bounds = await stream.bounds()
-    found, session = [], records.reader()
-    lags = await _lags(session, positions, bounds)
+    bounds = await session.bounds_many(streams)
+    lags = await read_lags(records.reader(), positions, bounds)
+    beyond = {each.offset for each in positions if each.offset > bounds[each.stream].last}
+    may_check = beyond and await records.runtime.role_may("SELECT", "offsets")
+    too_high = await past_the_end(records.reader(), beyond if may_check else ())
+    found: dict[str, list[ConsumerDetails]] = {stream: [] for stream in streams}
     for position, keys in zip(positions, names, strict=True):
         offset, lock = position.offset, held.get(keys.lock)
         report, pause = report_in(stored.get(keys.report)), pause_in(stored.get(keys.control))
@@ -109,27 +118,25 @@ async def read_details(
         is_retrying = current and current.retries_despite(offset)
         is_blocked = is_retrying or (report and report.is_blocked(offset))
         failure = report.failure if report and is_blocked else None
-        lag, is_exact, oldest = lags[offset]
-        found.append(
+        lag = lags[keys.stream, offset]
+        found[keys.stream].append(
             ConsumerDetails(
                 stream=keys.stream,
                 name=keys.name,
                 offset=offset,
-                lag=lag,
-                lag_is_exact=is_exact,
+                lag=lag.events,
+                lag_is_exact=lag.is_exact,
                 state=_state(report, pause, lock, is_blocked=failure is not None),
                 worker=lock.owner if lock else report.worker if report else None,
                 started_at=current.started_at if current else None,
                 advanced_at=report.advanced_at if report else None,
-                oldest_unread_at=oldest,
+                oldest_unread_at=lag.oldest_at,
                 paused_at=pause.since if pause else None,
                 failure=failure,
-                is_past_the_end=offset > bounds.last
-                and await records.runtime.role_may("SELECT", "offsets")
-                and await is_past_the_end(session, offset),
+                is_past_the_end=offset in too_high,
             )
         )
-    return bounds, tuple(found)
+    return {stream: (bounds[stream], tuple(found[stream])) for stream in streams}
 
 
 def _state(
@@ -147,34 +154,3 @@ def _state(
     if lock is None:
         return "offline"
     return "failing" if is_blocked else "running"
-
-
-async def _lags(
-    session: Session, positions: Sequence[ConsumerPosition], bounds: StreamBounds
-) -> dict[int, tuple[int, bool, int | None]]:
-    """Map each offset to its unread events, whether that is exact, and the time of the first.
-
-    Each count continues that of the consumer ahead, so that no event is counted twice.
-    """
-    lags: dict[int, tuple[int, bool, int | None]] = {}
-    until, total, oldest = bounds.last, 0, None
-    for stream, offset in sorted({(each.stream, each.offset) for each in positions}, reverse=True):
-        most = max(0, min(bounds.count, bounds.last - offset))
-        if not most:
-            lags[offset] = 0, True, None
-            continue
-        # Streams share their offsets, so the difference of two offsets is usually too high.
-        is_exact = offset < bounds.first or bounds.count == bounds.last - bounds.first + 1
-        limit = 1 if is_exact else max(COUNTED - total, 0) + 1
-        try:
-            counted = await session.count_events(stream, offset, until, limit)
-        except NotSupported:
-            lags[offset] = most, is_exact, None
-            continue
-        until, total = offset, total + counted.events
-        oldest = counted.first_at if counted.events else oldest
-        if is_exact or total > COUNTED:
-            lags[offset] = most, is_exact, oldest
-        else:
-            lags[offset] = total, True, oldest
-    return lags

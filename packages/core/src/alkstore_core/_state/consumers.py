@@ -23,6 +23,8 @@ from alkstore_core.support.stored_names import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
 
@@ -146,13 +148,14 @@ def pause_in(stored: StoredRecord | None) -> Pause | None:
     return Pause(value["pause"], value["since"]) if value.get("pause") else None
 
 
-async def is_past_the_end(session: Session, offset: int) -> bool:
-    """Return whether a consumer with this saved offset would skip events that are yet to come."""
-    if 0 < offset < UNREACHABLE:
+async def past_the_end(session: Session, offsets: Iterable[int]) -> set[int]:
+    """Return the saved offsets with which a consumer would skip events that are yet to come."""
+    if reachable := {offset for offset in offsets if 0 < offset < UNREACHABLE}:
         # This only serves a warning, and the engine or the role may be unable to tell.
         with contextlib.suppress(DatabaseError):
-            return offset > await session.last_issued_offset()
-    return False
+            last = await session.last_issued_offset()
+            return {offset for offset in reachable if offset > last}
+    return set()
 
 
 def _lock_name(*parts: str) -> str:

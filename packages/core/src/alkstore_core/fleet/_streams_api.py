@@ -48,13 +48,13 @@ class FleetStreams(FleetAccess):
 
     async def consumers(self, stream: str | None = None) -> list[ConsumerDetails]:
         """List the consumers of one stream or of all, sorted by stream and name."""
-        names = await self._store.streams() if stream is None else [stream]
-        locks, found = await read_locks(self._store), list["ConsumerDetails"]()
-        for handle in map(self._store.stream, names):
-            if positions := await handle.consumers():
-                _, details = await read_details(self._store, handle, positions, locks)
-                found += details
-        return found
+        store = self._store
+        names = await store.streams() if stream is None else [store.stream(stream).name]
+        # Leave out the streams without consumers, whose events need not be counted.
+        positions = await self._records.runtime.session().list_consumers_many(names)
+        consumed = sorted({each.stream for each in positions})
+        found = await read_details(store, consumed, await read_locks(store))
+        return [each for _, details in found.values() for each in details]
 
     async def pause_consumer(self, stream: str, consumer: str) -> bool:
         """Ask a consumer to stop after its current event. Return false if it was already paused.

@@ -151,6 +151,20 @@ class StreamSession(ABC):
         """Delete a consumer's saved offset. Return whether it had one."""
         raise self._cannot_control("delete_consumer")
 
+    async def bounds_many(self, streams: Sequence[str]) -> dict[str, StreamBounds]:
+        """Return the `bounds` of each stream, even if it is empty."""
+        return {stream: await self.bounds(stream) for stream in streams}
+
+    async def list_consumers_many(self, streams: Sequence[str]) -> list[ConsumerPosition]:
+        """Return the consumers of these streams. Those of each stream are ordered by name."""
+        return [each for stream in streams for each in await self.list_consumers(stream)]
+
+    async def count_events_many(
+        self, ranges: Sequence[tuple[str, int, int]], limit: int
+    ) -> list[EventCount]:
+        """Do as `count_events` does for each `(stream, after, until)`, with a `limit` for each."""
+        return [await self.count_events(*each, limit) for each in ranges]
+
     def _cannot_control(self, method: str) -> NotSupported:
         return NotSupported(
             f"this feature needs Session.{method}(), which {type(self).__name__} does not "

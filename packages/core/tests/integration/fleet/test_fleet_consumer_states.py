@@ -7,11 +7,11 @@ from consumer_desk import wait_out
 from waiting import until
 
 from alkstore_core import DatabaseError
-from alkstore_core._state import consumer_details
+from alkstore_core._state import lags
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._checks.streams import _check_consumer
 from alkstore_core.overview import overview
-from alkstore_core.sql.ops import stream_control
+from alkstore_core.sql.ops import many_streams
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import Fail, PoisonedEvent, Retry
 
@@ -45,7 +45,7 @@ async def test_lag_counts_only_the_streams_own_events(desk, store, clock):
 @pytest.mark.parametrize(("bound", "expected"), [(3, (3, True)), (2, (4, False))])
 async def test_lag_above_the_bound_is_an_upper_estimate(desk, monkeypatch, bound, expected):
     """A lag above the bound is not cut off there, so that a higher alert threshold still works."""
-    monkeypatch.setattr(consumer_details, "COUNTED", bound)
+    monkeypatch.setattr(lags, "COUNTED", bound)
     first, *_ = await desk.publish(1, 2, 3, 4)
     await desk.stream.save_offset("ledger", first)
 
@@ -191,8 +191,8 @@ async def test_an_outage_at_the_start_does_not_end_a_pause(desk, monkeypatch):
 
 async def test_consumers_share_one_counting_budget(desk, clock, monkeypatch):
     """Every lag within the bound is exact, and each consumer beyond it reads only one event."""
-    monkeypatch.setattr(consumer_details, "COUNTED", 4)
-    times, counts, count_events = [], [], stream_control.EventCount
+    monkeypatch.setattr(lags, "COUNTED", 4)
+    times, counts, count_events = [], [], many_streams.EventCount
     for number in range(9):
         times.append(clock.now())
         (offset,) = await desk.publish(number)
@@ -202,7 +202,7 @@ async def test_consumers_share_one_counting_budget(desk, clock, monkeypatch):
     await desk.fleet.remove_consumer("orders", "at-1")
     await desk.fleet.remove_consumer("orders", "in-gap-1")
     monkeypatch.setattr(
-        stream_control, "EventCount", lambda *row: counts.append(row[0]) or count_events(*row)
+        many_streams, "EventCount", lambda *row: counts.append(row[0]) or count_events(*row)
     )
 
     for each in await desk.fleet.consumers("orders"):
