@@ -7,8 +7,9 @@ from dataclasses import dataclass
 import pytest
 
 from alkstore_core import CodecError, DatabaseError, EnqueueOpts, Job, JobHandle, QueueOpts, Store
+from alkstore_core.sql.session import SqlSession
 from alkstore_core.sync import SyncStore
-from alkstore_core.worker import Fail, Outcome, Retry
+from alkstore_core.worker import App, Fail, Outcome, Retry
 from alkstore_mem import MemStore
 from alkstore_mem.testing import Handled, drain
 
@@ -471,3 +472,19 @@ def test_sync_drain_stops_at_the_limit(clock):
         store.queue("q").enqueue(1)
         with pytest.raises(AssertionError, match="called 5 times"):
             drain(store, "q", lambda n: store.queue("q").enqueue(n), limit=5)
+
+
+async def test_tasks_without_jobs_are_not_claimed_from(store, monkeypatch):
+    """With 50 tasks, `drain` claims only from the current queue and from those that have jobs."""
+    app, asked, claim_many = App(store), [], SqlSession.claim_many
+
+    async def recording(session, shares, *args, **kwargs):
+        asked.extend(queue for share in shares for queue in share.queues)
+        return await claim_many(session, shares, *args, **kwargs)
+
+    monkeypatch.setattr(SqlSession, "claim_many", recording)
+    tasks = [app.task(lambda: None, name=f"task{number}") for number in range(50)]
+    for number in (40, 20, 40):
+        await tasks[number].enqueue()
+    assert [each.job.queue for each in await drain(app)] == ["task20", "task40", "task40"]
+    assert set(asked) == {"task0", "task20", "task40"}
