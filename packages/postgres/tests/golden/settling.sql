@@ -95,6 +95,51 @@ FROM locked))))) IS TRUE FOR UPDATE SKIP LOCKED)))
  SELECT count(*) AS count_1, 0
 FROM locked;
 
+-- ACK_AND_CLAIM
+WITH locked AS MATERIALIZED
+(SELECT alkstore.__alkstore_jobs.id AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND alkstore.__alkstore_jobs.attempts = ($2::BIGINT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])] AND alkstore.__alkstore_jobs.claimed_at = coalesce(($3::BIGINT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])], alkstore.__alkstore_jobs.claimed_at) AND (alkstore.__alkstore_jobs.queue || '') = ($4::TEXT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])] AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT concat(extract(epoch FROM pg_postmaster_start_time()), '/', extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()))) = $6::VARCHAR ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs),
+acked AS
+(DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
+FROM locked)))),
+put AS
+(INSERT INTO alkstore.__alkstore_records (key, value, version, expires_at, owner) SELECT given_record.key AS key, given_record.value AS value, given_record.version AS version, CASE WHEN (given_record.ttl > 9223372036854775807 - (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + given_record.ttl END AS anon_1, given_record.owner AS owner
+FROM (SELECT unnest($7::TEXT[]) AS key, unnest($8::TEXT[]) AS value, unnest($9::TEXT[]) AS version, unnest($10::BIGINT[]) AS ttl, unnest($11::TEXT[]) AS owner, unnest($12::BIGINT[]) AS job) AS given_record
+WHERE given_record.job = ANY (array((SELECT locked.id
+FROM locked))) ON CONFLICT (key) DO UPDATE SET value = excluded.value, version = excluded.version, expires_at = excluded.expires_at, owner = excluded.owner),
+unwanted AS MATERIALIZED
+(SELECT alkstore.__alkstore_records.key AS key
+FROM alkstore.__alkstore_records
+WHERE alkstore.__alkstore_records.key = ANY ($13::TEXT[]) AND ((alkstore.__alkstore_records.key, alkstore.__alkstore_records.version) IN (SELECT given_deletion.key, given_deletion.version
+FROM (SELECT unnest($13::TEXT[]) AS key, unnest($14::TEXT[]) AS version, unnest($15::BIGINT[]) AS job) AS given_deletion
+WHERE given_deletion.job = ANY (array((SELECT locked.id
+FROM locked))))) IS true ORDER BY alkstore.__alkstore_records.key FOR UPDATE),
+deleted AS
+(DELETE FROM alkstore.__alkstore_records WHERE alkstore.__alkstore_records.key = ANY (array((SELECT unwanted.key
+FROM unwanted)))),
+resumed AS
+(UPDATE alkstore.__alkstore_jobs SET state='ready', run_at=CASE WHEN ((CAST((SELECT CAST($16::VARCHAR AS JSONB) AS anon_2) ->> CAST(alkstore.__alkstore_jobs.id AS TEXT) AS BIGINT)) < (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN (CAST((SELECT CAST($16::VARCHAR AS JSONB) AS anon_2) ->> CAST(alkstore.__alkstore_jobs.id AS TEXT) AS BIGINT)) ELSE (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) END, wait_until=NULL WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT (ends.value ->> 1)::bigint AS json_extract_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($17::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ends)) AND (((alkstore.__alkstore_jobs.queue || ''), alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.run_at) IN (SELECT (ends.value ->> 0) AS json_extract_2, (ends.value ->> 1)::bigint AS json_extract_1, (ends.value ->> 2)::bigint AS json_extract_3
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($17::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ends)) IS TRUE AND (alkstore.__alkstore_jobs.state || '') = 'delayed' AND alkstore.__alkstore_jobs.run_at > (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.id IN (SELECT given_resumed.id
+FROM (SELECT unnest($18::BIGINT[]) AS id, unnest($19::BIGINT[]) AS job) AS given_resumed
+WHERE given_resumed.job = ANY (array((SELECT locked.id
+FROM locked))))) IS TRUE AND NOT (alkstore.__alkstore_jobs.attempts < 1 AND alkstore.__alkstore_jobs.max_attempts >= 3 AND alkstore.__alkstore_jobs.expires_at IS NULL AND octet_length(alkstore.__alkstore_jobs.payload) <= $20::BIGINT) FOR UPDATE SKIP LOCKED))),
+next AS
+(UPDATE alkstore.__alkstore_jobs SET state='processing', run_at=CASE WHEN ((CAST((SELECT CAST($16::VARCHAR AS JSONB) AS anon_3) ->> CAST(alkstore.__alkstore_jobs.id AS TEXT) AS BIGINT)) < (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN (CAST((SELECT CAST($16::VARCHAR AS JSONB) AS anon_3) ->> CAST(alkstore.__alkstore_jobs.id AS TEXT) AS BIGINT)) ELSE (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) END, attempts=(alkstore.__alkstore_jobs.attempts + CAST(CASE WHEN (date_part('epoch', clock_timestamp() - now()) > $21::FLOAT) THEN 'alkstore: this statement has waited too long' ELSE '1' END AS BIGINT)), worker_id=$22::VARCHAR, claimed_at=(SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END, wait_until=NULL WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT (ends.value ->> 1)::bigint AS json_extract_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($17::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ends)) AND (((alkstore.__alkstore_jobs.queue || ''), alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.run_at) IN (SELECT (ends.value ->> 0) AS json_extract_2, (ends.value ->> 1)::bigint AS json_extract_1, (ends.value ->> 2)::bigint AS json_extract_3
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($17::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ends)) IS TRUE AND (alkstore.__alkstore_jobs.state || '') = 'delayed' AND alkstore.__alkstore_jobs.run_at > (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.id IN (SELECT given_resumed.id
+FROM (SELECT unnest($18::BIGINT[]) AS id, unnest($19::BIGINT[]) AS job) AS given_resumed
+WHERE given_resumed.job = ANY (array((SELECT locked.id
+FROM locked))))) IS TRUE AND alkstore.__alkstore_jobs.attempts < 1 AND alkstore.__alkstore_jobs.max_attempts >= 3 AND alkstore.__alkstore_jobs.expires_at IS NULL AND octet_length(alkstore.__alkstore_jobs.payload) <= $20::BIGINT FOR UPDATE SKIP LOCKED)) RETURNING alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error)
+ SELECT saved.count_1, saved.woken, next.queue, next.id, next.payload, next.headers, next.priority, next.run_at, next.created_at, next.expires_at, next.attempts, next.max_attempts, next.visibility_timeout_s, next.backoff_base_s, next.dead_letter_retention_s, next.claimed_at, next.claim_expires_at, next.last_error
+FROM (SELECT count(*) AS count_1, 0 AS woken
+FROM locked) AS saved LEFT OUTER JOIN next ON true;
+
 -- ACK_AND_KEEP
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id

@@ -46,7 +46,7 @@ async def claim(
     async def call() -> Claimed:
         return Claimed(await session.claim(queue.name, worker, limit), ())
 
-    return (await _guarded(runtime, call)).jobs
+    return (await guarded(runtime, call)).jobs
 
 
 async def claim_many(
@@ -70,10 +70,10 @@ async def claim_many(
             return session.claim_ahead(shares, worker, excluded, max_bytes=max_bytes, slots=slots)
         return session.claim_many(shares, worker, max_bytes=max_bytes)
 
-    return await _guarded(runtime, call)
+    return await guarded(runtime, call)
 
 
-async def _guarded(runtime: Runtime, call: Callable[[], Awaitable[Claimed]]) -> Claimed:
+async def guarded(runtime: Runtime, call: Callable[[], Awaitable[Claimed]]) -> Claimed:
     """Run a claim, and release its jobs if the caller is cancelled before it receives them.
 
     The engine may have claimed the jobs already when the cancellation arrives, so the claim runs in

@@ -79,6 +79,12 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.queue = :queue AND __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.run_at <= :now AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) AND length(__alkstore_jobs.payload) > :writable
  LIMIT :chunk OFFSET 0;
 
+-- SMALL_BY_ID
+SELECT __alkstore_jobs.queue, __alkstore_jobs.id, __alkstore_jobs.payload, __alkstore_jobs.headers, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts + 1 AS anon_1, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, :now AS anon_2, CASE WHEN (__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + __alkstore_jobs.visibility_timeout_s END AS anon_3, __alkstore_jobs.last_error
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id IN (SELECT ids.value AS value_1
+FROM json_each(:ids) AS ids) AND +__alkstore_jobs.state = 'ready' AND __alkstore_jobs.attempts < 1 AND __alkstore_jobs.max_attempts >= 3 AND __alkstore_jobs.expires_at IS NULL AND length(__alkstore_jobs.payload) <= :share;
+
 -- CLAIM
 UPDATE __alkstore_jobs SET state='processing', attempts=(__alkstore_jobs.attempts + 1), worker_id=:worker_id, claimed_at=:now, claim_expires_at=CASE WHEN (__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + __alkstore_jobs.visibility_timeout_s END WHERE __alkstore_jobs.id = :id;
 

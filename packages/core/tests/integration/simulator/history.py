@@ -102,14 +102,11 @@ class History:
         """Record the claims that an engine call has made or ended, and its changes to limits."""
         self._note_records(worker, method, args, answer)
         if method in {"claim_many", "claim_ahead"}:
-            for row in answer.jobs:
-                ref = row.headers[REF_HEADER]
-                claim = Claim(ref, row, worker, self.now(), method == "claim_ahead")
-                self.claims[ref].append(claim)
-                self.all_claims.append(claim)
-                worker.claims[ref] = worker.claims[row.id, row.attempts] = claim
-                if claim.is_ahead:
-                    self.note(f"{worker} prefetches {self.jobs.get(ref, row.queue)}")
+            self._note_claims(worker, answer.jobs, is_ahead=method == "claim_ahead")
+        if method == "settle" and args[0] and (successors := args[0][0].successors):
+            self._note_claims(worker, successors.jobs, is_ahead=False)
+            for row in successors.jobs:
+                self.note(f"{worker} takes the successor {self.jobs.get(row.headers[REF_HEADER])}")
         for each in args[0] if method == "settle" else ():
             if (claim := worker.claims.pop(each.claim[:2], None)) and claim.is_lost:
                 claim.lost_settlement = each
@@ -122,6 +119,16 @@ class History:
                     w.key == layout.wait(claim.ref) for w in each.records
                 ):
                     claim.run.ending = "suspended"  # A task's function is cancelled to suspend it.
+
+    def _note_claims(self, worker, rows, *, is_ahead):
+        for row in rows:
+            ref = row.headers[REF_HEADER]
+            claim = Claim(ref, row, worker, self.now(), is_ahead)
+            self.claims[ref].append(claim)
+            self.all_claims.append(claim)
+            worker.claims[ref] = worker.claims[row.id, row.attempts] = claim
+            if is_ahead:
+                self.note(f"{worker} prefetches {self.jobs.get(ref, row.queue)}")
 
     def _note_records(self, worker, method, args, answer):
         for write in _written(method, args, answer):

@@ -20,7 +20,7 @@ from sqlalchemy import and_, case, exists, func, literal_column, or_, select, up
 
 from alkstore_core.integers import I64_MAX
 from alkstore_core.spi._claims import PREFETCH_ATTEMPTS, needs_slot
-from alkstore_core.sql.dialect import NOW, Elements, later
+from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
 from alkstore_core.sql.expressions import (
     ONE,
     argument,
@@ -139,6 +139,12 @@ BEST_IF_SMALL = BEST.with_only_columns(*as_claimed_if_small)
 FITTING_SIZES = SIZES.where(fits)
 FITTING_IF_SMALL = BEST_IF_SMALL.where(fits)
 DUE_OVERSIZED = up_to("chunk", select(jobs.c.id, payload_size).where(of_queue, *_due, ~fits))
+SMALL_BY_ID = select(jobs.c.queue, *as_claimed).where(
+    jobs.c.id.in_(select(Elements("ids").integer)),
+    unindexed(jobs.c.state) == READY,
+    can_prefetch(jobs),
+    payload_size <= argument("share"),
+)
 CLAIM = update(jobs).where(jobs.c.id == argument("id")).values(_claimed)
 # OR FAIL is faster, because SQLite then keeps no journal to undo just this statement. That is safe:
 # after any error the driver rolls back the whole transaction.
@@ -200,6 +206,14 @@ def prepare(queue: str, count: int, due: bool, lapses: bool, expiries: bool) -> 
     elif not promoted:
         for job_id, size in (yield DUE_OVERSIZED, chunk).rows:
             report(queue, job_id, size)
+
+
+def claim_ids(ids: Sequence[int], worker_id: str, max_bytes: int) -> Op[list[Job]]:
+    """Claim those of these jobs that are ready, may be prefetched and are small enough."""
+    rows = (yield SMALL_BY_ID, {"ids": as_json(ids), "share": max_bytes}).rows
+    found = [claimed_from_row(row[1:], row[0], worker_id) for row in rows]
+    yield from take(found, worker_id)
+    return found
 
 
 def take(found: Sequence[Job], worker_id: str) -> Op[None]:

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
     from alkstore_core.worker._loop.jobs.intake import Intake
     from alkstore_core.worker._loop.jobs.pool import Seat
+    from alkstore_core.worker._loop.jobs.settlements import Batch
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.reporting.activity import Activity
     from alkstore_core.worker._loop.state import Run
@@ -84,18 +85,27 @@ class Dispatcher:
         intake, most = self._intake, self.budget.left
         return not (self.stopping or intake.prefetches(most)) and intake.wants(most)
 
-    async def claim(self) -> None:
-        """Claim a batch of jobs, and either start them or keep them as prefetched jobs."""
+    def take_resuming(self) -> Batch:
+        """Return the outcomes whose commit should claim the next jobs of their groups, if any."""
+        if self.stopping or self.seat is not None:
+            return {}
+        return self._intake.take_resuming(self.budget.left)
+
+    async def claim(self, resuming: Batch | None = None) -> None:
+        """Claim a batch of jobs, and either start them or keep them as prefetched jobs.
+
+        Also save the outcomes in `resuming`, which is the result of `take_resuming`.
+        """
         try:
-            if count := self.wanted_ahead():
+            if not resuming and (count := self.wanted_ahead()):
                 self._is_claiming = True
                 has_claimed = await self._intake.claim_ahead(count, self._store.mark())
                 self._is_claiming = False
                 self.slot_freed()
                 if has_claimed:
                     return
-            if self.wants_slots():
-                await self._claim_for_slots()
+            if resuming or self.wants_slots():
+                await self._claim_for_slots(resuming or {})
         except Exception as error:  # noqa: BLE001 - `Runner.run` raises it after the shutdown.
             self._fail(error)
         finally:
@@ -140,11 +150,11 @@ class Dispatcher:
             self._prefetch.filled()
         return bool(runs)
 
-    async def _claim_for_slots(self) -> None:
+    async def _claim_for_slots(self, resuming: Batch) -> None:
         if (seat := self.seat) is not None:
             seat.begin_claim()
         try:
-            runs = await self._intake.claim(self.budget.left, self._store.mark())
+            runs = await self._intake.claim(self.budget.left, self._store.mark(), resuming)
             admission = self._prefetched.admission
             if checked := admission.to_check(runs):
                 if len(checked) < len(runs):

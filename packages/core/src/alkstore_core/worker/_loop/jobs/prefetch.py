@@ -189,6 +189,10 @@ class Prefetch:
             return Plan([])
         return Plan(shares, excluded, slots)
 
+    def allows(self, route: Route) -> bool:
+        """Return whether a queue's jobs may be claimed out of turn, as prefetched ones are."""
+        return self._enabled and self._slots.is_regular and self._qualifies(route)
+
     def misses(self, plan: Plan, runs: list[Run]) -> list[Run]:
         """Return the claimed jobs that need a free slot."""
         if (excluded := plan.excluded) is None:

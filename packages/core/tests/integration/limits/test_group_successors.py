@@ -1,0 +1,188 @@
+"""The commit that ends a quick job also claims the next one of its group."""
+
+import asyncio
+
+import pytest
+from flow_rig import stored_job
+from task_rig import counts, running
+from test_group_lookahead import Rig, on_sql
+from waiting import until
+
+from alkstore_core import DatabaseError, JobState
+from alkstore_core.fleet import Fleet
+from alkstore_core.spi import Topic
+from alkstore_core.spi._settlements import Successors
+from alkstore_core.worker import App
+from alkstore_core.worker._loop.jobs import commits, intake, prefetch
+
+on_sqlite = pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+JOBS = 30
+
+
+@pytest.fixture
+def claimed(monkeypatch):
+    """The jobs that commits have claimed as successors. Every task counts as quick."""
+    jobs, commit = [], commits.commit
+
+    async def recording(records, batch):
+        live = await commit(records, batch)
+        if successors := next(iter(batch.values())).successors:
+            jobs.extend(successors.jobs)
+        return live
+
+    monkeypatch.setattr(commits, "commit", recording)
+    monkeypatch.setattr(prefetch, "QUICK_S", 1000)
+    monkeypatch.setattr(intake, "QUICK_S", 1000)
+    return jobs
+
+
+@pytest.fixture
+def intakes(monkeypatch):
+    """The part of each worker that claims jobs."""
+    made, init = [], intake.Intake.__init__
+    monkeypatch.setattr(intake.Intake, "__init__", lambda s, *a: made.append(s) or init(s, *a))
+    return made
+
+
+async def backlog(app, hook=None, **options):
+    """Enqueue a group of `JOBS` jobs, and return the list to which each adds its number."""
+    seen = []
+
+    @app.task(name="work", **options)
+    async def work(number: int) -> None:
+        seen.append(number)
+        if hook:
+            await hook(number)
+
+    await app.enqueue_many(work.using(group="g").bind(number) for number in range(JOBS))
+    return seen
+
+
+@on_sql
+async def test_the_engine_returns_the_job_as_it_is_stored(store):
+    """The successor is claimed like any job, and keeps its age."""
+    rig = Rig(store)
+    _, second = await rig.start({}, {})
+    successors = Successors("me", 1000)
+    await rig.settle((await rig.ack())._replace(successors=successors))
+    (job,) = successors.jobs
+    assert job == await store.queue("work").get_job(job.id)
+    assert job.id == (await stored_job(store, second)).id
+    assert (job.state, job.worker_id, job.attempts) == (JobState.PROCESSING, "me", 1)
+    assert (job.run_at, await rig.released()) == (job.created_at, [second.id])
+
+
+@on_sql
+@pytest.mark.parametrize(("options", "max_bytes"), [({"max_attempts": 2}, 1000), ({}, 1)])
+async def test_a_job_that_may_not_be_prefetched_only_becomes_ready(store, options, max_bytes):
+    """It has too few attempts or too many bytes, and workers are notified of it."""
+    rig = Rig(store)
+    await rig.start({}, options)
+    ack, successors = await rig.ack(), Successors("me", max_bytes)
+    async with store.queue("work").wakes() as wakes:
+        wake = [Topic("queue", "work")]
+        await rig.records.reader().settle([ack._replace(successors=successors)], wake=wake)
+        assert await asyncio.wait_for(wakes.recv(), 20)
+    assert (list(successors.jobs), (await store.queue("work").stats()).ready) == ([], 1)
+
+
+@on_sql
+async def test_an_expired_claim_takes_no_successor(store, clock):
+    """The first job will run again, so the second keeps waiting."""
+    rig = Rig(store)
+    _, second = await rig.start({}, {})
+    ack, successors = await rig.ack(), Successors("me", 1000)
+    await clock.advance(3600)
+    assert not await rig.settle(ack._replace(successors=successors))
+    assert (list(successors.jobs), (await stored_job(store, second)).attempts) == ([], 0)
+
+
+@pytest.mark.parametrize("url", ["sqlite", "postgres", "pgbouncer"], indirect=True)
+async def test_a_worker_runs_successors_once_and_in_order(store, claimed):
+    """Most jobs of a backlog need no claim of their own."""
+    seen = await backlog(app := App(store))
+    async with running(app):
+        await until(lambda: len(seen) >= JOBS)
+    assert seen == list(range(JOBS))
+    assert len(claimed) > JOBS / 3
+    assert (await store.queue("work").stats()).processing == 0
+
+
+@on_sqlite
+@pytest.mark.parametrize("cause", ["prefetch=False", "slow task", "task limit"])
+async def test_successors_follow_the_rules_of_prefetching(
+    store, clock, claimed, monkeypatch, cause
+):
+    """Where a job would not be prefetched, it waits for its turn in the queue."""
+    monkeypatch.setattr(prefetch, "QUICK_S", 0.05)
+    hook = (lambda _: clock.advance(1)) if cause == "slow task" else None
+    app = App(store, prefetch=cause != "prefetch=False")
+    seen = await backlog(app, hook, **({"concurrency": 1} if cause == "task limit" else {}))
+    async with running(app):
+        await until(lambda: len(seen) == JOBS)
+    assert claimed == []
+
+
+@on_sqlite
+async def test_a_busy_group_does_not_keep_the_only_slot(store, claimed, intakes, monkeypatch):
+    """Once another job has waited for the bound, the group's next job joins the queue."""
+    app = App(store, concurrency=1)
+
+    @app.task(name="other")
+    async def other() -> None:
+        seen.append("other")
+
+    async def interrupt(number):
+        if number == 10:
+            await other.enqueue()
+            monkeypatch.setattr(intake, "QUICK_S", 0)
+            await until(lambda: intakes[0].routes["other"].group.ready)
+
+    seen = await backlog(app, interrupt)
+    async with running(app):
+        await until(lambda: len(seen) > JOBS)
+    assert claimed
+    assert seen.index("other") <= 12
+
+
+@on_sqlite
+@pytest.mark.parametrize("cause", ["paused", "not served"])
+async def test_a_successor_in_a_closed_queue_is_not_claimed(
+    store, claimed, intakes, monkeypatch, cause
+):
+    """The group stops at that job, which stays ready."""
+    app = App(store)
+    last = (app if cause == "paused" else App(store)).task(lambda: None, name="last")
+
+    async def pause(number):
+        if number == 0 and cause == "paused":
+            await Fleet(store).pause("last")
+            await until(lambda: "last" in intakes[0].paused_queues)
+
+    monkeypatch.setattr(prefetch.Prefetch, "allows", lambda *_: True)
+    await backlog(app, pause)
+    await last.using(group="g").enqueue()
+    async with running(app):
+        await counts(store.queue("last"), ready=1)
+    assert {job.queue for job in claimed} == {"work"}
+
+
+@on_sqlite
+async def test_a_failed_commit_starts_no_successor(store, claimed, monkeypatch):
+    """The engine has listed the jobs, but its commit fails. The retry claims nothing."""
+    commit, failed = commits.commit, []
+
+    async def fail_once(records, batch):
+        (run, each), *_ = batch.items()
+        if each.successors and not failed:
+            failed.append(run.job)
+            each.successors.jobs = [run.job]
+            raise DatabaseError("the disk is full")
+        assert run.job not in failed or each.successors is None
+        return await commit(records, batch)
+
+    monkeypatch.setattr(commits, "commit", fail_once)
+    seen = await backlog(app := App(store))
+    async with running(app):
+        await until(lambda: len(seen) >= JOBS)
+    assert (len(failed), seen) == (1, list(range(JOBS)))
