@@ -13,12 +13,16 @@ from attrs import evolve
 
 from alkstore_contract.harness import Facts, Harness
 from alkstore_core.spi import Engine, Session, Signals, Subscription, TxSession
+from alkstore_core.support.lazy import import_postponed
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
     from alkstore_core import Job
     from alkstore_core.jobspec import JobSpec
+
+# A module that is imported while a patch is installed would keep the patched values.
+import_postponed()
 
 Change = Any
 """`f(real, *args, **kwargs)`, giving a value or an awaitable."""

@@ -13,8 +13,12 @@ from dict_engine import DictEngine
 
 from alkstore_core import ManualClock, StopToken, Store
 from alkstore_core._process import os_signals
+from alkstore_core.support.lazy import import_postponed
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import Worker
+
+# A module that is imported during a test would keep the values that the test has patched.
+import_postponed()
 
 # These suites need the engines, a browser or Windows, so they run only when their path is given.
 collect_ignore = ["agents", "browser", "compat", "integration", "windows"]

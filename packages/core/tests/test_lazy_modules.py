@@ -81,3 +81,9 @@ if os.fork() == 0:
 os.wait()
 """
     assert run(program) == ["slow third", "True"]
+
+
+def test_another_frameworks_worker_imports_everything(run):
+    """Celery's worker imports `ExternalWorker` as it starts, which ends the postponement."""
+    program = "from ops import third\nfrom alkstore_core.worker import ExternalWorker\nshow()"
+    assert run(program) == ["third"]

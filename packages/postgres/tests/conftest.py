@@ -6,8 +6,12 @@ import asyncpg
 import pytest
 from postgres_fixtures import *  # noqa: F403
 
+from alkstore_core.support.lazy import import_postponed
 from alkstore_postgres import PostgresStore
 from alkstore_postgres._notify.signals import PostgresSignals
+
+# A module that is imported during a test would keep the values that the test has patched.
+import_postponed()
 
 collect_ignore = ["cluster"]
 

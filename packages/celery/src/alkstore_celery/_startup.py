@@ -16,7 +16,6 @@ from alkstore_celery._database import SCHEME, Database
 from alkstore_celery._outages import note_consumer, watch_shutdown
 from alkstore_core import AlkstoreError, open_store
 from alkstore_core.extensions import enable_loggers, shown_url
-from alkstore_core.support.lazy import import_postponed
 
 _SETTINGS: Final = {
     "time_limit": "task_time_limit",
@@ -62,8 +61,6 @@ def prepare_worker(sender: Any, **_: object) -> None:
 
     conf = sender.app.conf
     databases = _databases(conf.broker_read_url, conf.broker_write_url, conf.result_backend)
-    if databases:
-        import_postponed()
     watch_shutdown(sender)
     signals.worker_ready.connect(note_consumer)
     # These follow the application's receivers, which may configure logging.

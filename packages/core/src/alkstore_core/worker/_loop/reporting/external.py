@@ -27,6 +27,7 @@ from alkstore_core._state.statistics.setbacks import KEEP_S, first_line
 from alkstore_core._store.records import OptionalRecords, record
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.headers import is_ref
+from alkstore_core.support.lazy import import_postponed
 from alkstore_core.support.logs import enable_loggers, event
 from alkstore_core.support.outages import OutageLog, outages_of
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
@@ -54,6 +55,10 @@ MAX_UNSAVED: Final = 20_000
 MAX_UNSAVED_BYTES: Final = 256 * 2**20
 
 _log = logging.getLogger("alkstore_core.worker.fleet")
+
+# Only a worker that is starting imports this module. Celery's then freezes the garbage collector
+# and forks, before it has created an `ExternalWorker`.
+import_postponed()
 
 
 class _Ended(NamedTuple):
