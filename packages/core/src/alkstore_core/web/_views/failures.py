@@ -10,6 +10,7 @@ from attrs import frozen
 
 from alkstore_core._state.celery_messages import Activity, uncounted_failures
 from alkstore_core._state.queue_counts import read_counts
+from alkstore_core._state.raised import raised_queues
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._details.shared_queues import MOST_READ, find_retries, shared_queues
@@ -53,8 +54,11 @@ class FailurePages(Endpoints):
     async def errors(self, request: Request, visit: Visit) -> Response:
         """Show dead jobs grouped by error, the largest group first."""
         sources = await asked_sources(self._store, request.query_params)
+        names = [each.jobs.name for each in sources]
+        deaths = await Records(self._store).reader().list_last_deaths(names, 1, 1)
+        failing = await raised_queues(self._store) | {name for name in names if deaths[name]}
         found = []
-        for source in sources:
+        for source in (each for each in sources if each.jobs.name in failing):
             read = functools.partial(error_groups, self._store, source.jobs.name)
             if groups := await self._single_flight.run(("errors", source.jobs.name), read):
                 found.append((source, groups, sum(group.count for group in groups)))
