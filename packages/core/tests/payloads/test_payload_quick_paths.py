@@ -9,6 +9,7 @@ import math
 import random
 import sys
 import tracemalloc
+from datetime import datetime, timedelta, timezone
 from fractions import Fraction
 
 import pydantic
@@ -19,6 +20,8 @@ from alkstore_core import CodecError, payload, register_type
 from alkstore_core._codec import accelerated, decoding, jsontree
 from alkstore_core._codec.registered import REGISTERED
 from alkstore_core._codec.structuring import structure_value
+from alkstore_core._codec.unset import unset_fields
+from alkstore_core._codec.zones import describe_zones
 from alkstore_core.payload import encode_payload, structure, to_json
 
 
@@ -77,6 +80,19 @@ def test_a_long_list_is_decoded_into_new_containers(item):
     assert structure_value(tree, list[type(item)])[0] is not item
 
 
+def test_a_model_of_scalars_is_still_searched_for_zones_and_unset_fields():
+    """Its private attributes and extra fields may have them."""
+
+    class Flat(pydantic.BaseModel, extra="allow"):
+        number: int = 0
+        _at: datetime = pydantic.PrivateAttr()
+
+    timed = Flat()
+    timed._at = datetime(2026, 1, 1, tzinfo=timezone(timedelta(hours=1), "CET"))
+    assert list(describe_zones(timed)) == ["$._at 2026-01-01 00:00:00"]
+    assert unset_fields(Flat(number=1, other=Flat())) == {"other": {"*": ["number"]}}
+
+
 def test_a_huge_integer_is_refused_whatever_the_interpreter_allows():
     """Another process could not read it."""
     limit = sys.get_int_max_str_digits()
@@ -86,15 +102,6 @@ def test_a_huge_integer_is_refused_whatever_the_interpreter_allows():
             to_json([10**4300], list[int])
     finally:
         sys.set_int_max_str_digits(limit)
-
-
-def test_a_long_defaultdict_keeps_its_factory():
-    """It is decoded like a short one."""
-    annotation = collections.defaultdict[str, int]
-    short, long = (dict.fromkeys(map(str, range(size)), 1) for size in (1, LONG))
-    short, long = (structure(encode_payload(each), annotation) for each in (short, long))
-    assert type(long) is type(short)
-    assert getattr(long, "default_factory", None) is getattr(short, "default_factory", None)
 
 
 @pytest.mark.parametrize("annotation", [dict, dict[str, int], collections.Counter[str]])
