@@ -484,7 +484,13 @@ async def test_tasks_without_jobs_are_not_claimed_from(store, monkeypatch):
 
     monkeypatch.setattr(SqlSession, "claim_many", recording)
     tasks = [app.task(lambda: None, name=f"task{number}") for number in range(50)]
-    for number in (40, 20, 40):
-        await tasks[number].enqueue()
-    assert [each.job.queue for each in await drain(app)] == ["task20", "task40", "task40"]
-    assert set(asked) == {"task0", "task20", "task40"}
+
+    @app.task(name="last")
+    async def last() -> None:
+        await tasks[10].enqueue()
+
+    for task in (last, tasks[20], last):
+        await task.enqueue()
+    order = ["task20", "last", "last", "task10", "task10"]
+    assert [each.job.queue for each in await drain(app)] == order
+    assert set(asked) == {"task0", *order}

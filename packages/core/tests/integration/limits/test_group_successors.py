@@ -8,12 +8,14 @@ from task_rig import counts, running
 from test_group_lookahead import Rig, on_sql
 from waiting import until
 
-from alkstore_core import DatabaseError, JobState
+from alkstore_core import DatabaseError, JobState, StopToken
 from alkstore_core.fleet import Fleet
-from alkstore_core.spi import Topic
+from alkstore_core.jobspec import JobSpec
+from alkstore_core.spi import FollowUp, Topic
 from alkstore_core.spi._settlements import Successors
 from alkstore_core.worker import App
 from alkstore_core.worker._loop.jobs import commits, intake, prefetch
+from alkstore_core.worker._loop.jobs.slots import Slots
 
 on_sqlite = pytest.mark.parametrize("url", ["sqlite"], indirect=True)
 JOBS = 30
@@ -75,15 +77,44 @@ async def test_the_engine_returns_the_job_as_it_is_stored(store):
 @on_sql
 @pytest.mark.parametrize(("options", "max_bytes"), [({"max_attempts": 2}, 1000), ({}, 1)])
 async def test_a_job_that_may_not_be_prefetched_only_becomes_ready(store, options, max_bytes):
-    """It has too few attempts or too many bytes, and workers are notified of it."""
+    """It has too few attempts or too many bytes."""
     rig = Rig(store)
     await rig.start({}, options)
     ack, successors = await rig.ack(), Successors("me", max_bytes)
-    async with store.queue("work").wakes() as wakes:
-        wake = [Topic("queue", "work")]
-        await rig.records.reader().settle([ack._replace(successors=successors)], wake=wake)
-        assert await asyncio.wait_for(wakes.recv(), 20)
+    await rig.settle(ack._replace(successors=successors))
     assert (list(successors.jobs), (await store.queue("work").stats()).ready) == ([], 1)
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+@pytest.mark.parametrize("cause", ["claimed", "too large", "follow-up job"])
+async def test_workers_are_notified_of_a_job_that_is_left_ready(store, monkeypatch, cause):
+    """Only a job that the commit has claimed needs no notification."""
+    rig = Rig(store)
+    await rig.start({}, {})
+    ack = (await rig.ack())._replace(
+        successors=Successors("me", 1 if cause == "too large" else 1000)
+    )
+    if cause == "follow-up job":
+        unset = dict.fromkeys(("delay", "run_at", "expires", "dead_letter_retention_s", "headers"))
+        spec = JobSpec(
+            priority=0, max_attempts=3, visibility_timeout_s=9, backoff_base_s=1, **unset
+        )
+        ack = ack._replace(jobs=[FollowUp("work", b"1", spec)])
+    session, woken = rig.records.reader(), []
+    monkeypatch.setattr(session, "_woke", lambda topic, _: woken.append(topic.name))
+    monkeypatch.setattr(session, "_wake_again", woken.extend)
+    await session.settle([ack], wake=[Topic("queue", "work")])
+    assert woken == ([] if cause == "claimed" else ["work"])
+
+
+@on_sql
+async def test_a_job_whose_wait_has_changed_is_not_claimed(store):
+    """The worker's read of the line is out of date, so only a check of the group may release it."""
+    rig = Rig(store)
+    await rig.start({}, {})
+    ack, successors = await rig.ack(), Successors("me", 1000)
+    await rig.settle(ack._replace(resumes=ack.resumes._replace(until=1), successors=successors))
+    assert list(successors.jobs) == []
 
 
 @on_sql
@@ -98,13 +129,16 @@ async def test_an_expired_claim_takes_no_successor(store, clock):
 
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres", "pgbouncer"], indirect=True)
-async def test_a_worker_runs_successors_once_and_in_order(store, claimed):
-    """Most jobs of a backlog need no claim of their own."""
+async def test_a_worker_runs_successors_once_and_in_order(store, claimed, monkeypatch):
+    """Most jobs of a backlog need no claim of their own. Each is fenced against a failover."""
+    epochs, take = set(), Slots.take
+    monkeypatch.setattr(Slots, "take", lambda slots, run: epochs.add(run.epoch) or take(slots, run))
     seen = await backlog(app := App(store))
     async with running(app):
         await until(lambda: len(seen) >= JOBS)
     assert seen == list(range(JOBS))
     assert len(claimed) > JOBS / 3
+    assert epochs == {await store._runtime.session().read_epoch()}
     assert (await store.queue("work").stats()).processing == 0
 
 
@@ -186,3 +220,63 @@ async def test_a_failed_commit_starts_no_successor(store, claimed, monkeypatch):
     async with running(app):
         await until(lambda: len(seen) >= JOBS)
     assert (len(failed), seen) == (1, list(range(JOBS)))
+
+
+@on_sqlite
+async def test_a_successor_takes_a_slot_like_any_job(store, claimed, intakes):
+    """A job that is claimed in the same round does not run beside it in a worker with one slot."""
+    app, slots = App(store, concurrency=1), []
+    other = app.task(lambda: seen.append("other"), name="other")
+
+    async def interrupt(number):
+        slots.append(intakes[0]._slots.running)
+        if number == 10:
+            await other.enqueue()
+            await until(lambda: intakes[0].routes["other"].group.ready)
+
+    seen = await backlog(app, interrupt)
+    async with running(app):
+        await until(lambda: len(seen) > JOBS)
+    assert (bool(claimed), set(slots)) == (True, {1})
+
+
+@on_sqlite
+@pytest.mark.parametrize("cause", ["stop", "crash suspect", "no slot"])
+async def test_a_worker_that_may_not_claim_takes_no_successor(store, claimed, intakes, cause):
+    """The job after the one during which that happens is left in its queue."""
+    app, stop = App(store, concurrency=1), StopToken()
+
+    async def interrupt(number):
+        (each,) = intakes
+        if number < JOBS // 2 or not claimed or claimed[-1].payload != b'{"number":%d}' % number:
+            return
+        if cause == "crash suspect":
+            each._isolation.request_isolation(each.routes["work"])
+        elif cause == "no slot":
+            each._slots.reserved += 1
+        else:
+            stop.stop()
+            await until(lambda: each.prefetched.is_outdated)
+        ends.append(len(claimed))
+
+    async def has_saved():
+        return ends and not await store.queue("work").get_job(claimed[ends[0] - 1].id)
+
+    ends = []
+    await backlog(app, interrupt)
+    worker = asyncio.create_task(app.run(stop=stop, signals=False))
+    await until(has_saved)
+    stop.stop()
+    await worker
+    last, *later = claimed[ends[0] - 1 :]
+    assert last.id + 1 not in [job.id for job in later]
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+async def test_a_commit_that_checks_the_epoch_takes_no_successor(store, claimed, monkeypatch):
+    """After a failover, outcomes are saved in a transaction, which claims nothing."""
+    monkeypatch.setattr(store._runtime.session(), "settles_atomically", False)
+    seen = await backlog(app := App(store))
+    async with running(app):
+        await until(lambda: len(seen) >= JOBS)
+    assert (seen, claimed) == (list(range(JOBS)), [])
