@@ -6,7 +6,7 @@ import json
 import pytest
 
 from alkstore_core import App, DatabaseError, IdempotencyConflict
-from alkstore_core.spi import Session
+from alkstore_core.spi import Session, Topic
 from alkstore_core.sql.drivers.group_commit import Runner
 from alkstore_sqlite import _keyed
 from alkstore_sqlite._cleanup import AutoSession
@@ -64,6 +64,23 @@ async def test_concurrent_calls_share_a_statement(mail, option, units, users, mo
 
     assert units == [50]
     assert users() == list(range(50))
+
+
+async def test_large_jobs_get_statements_of_their_own(mail, units, monkeypatch):
+    """Calls are merged only up to a size."""
+    monkeypatch.setattr("alkstore_core.sql.drivers.group_commit.MERGE_BYTES", 1)
+    await asyncio.gather(*(mail.using(unique_key=n).enqueue(n) for n in range(2)))
+    assert units == [1, 1]
+
+
+@either_key
+async def test_only_a_new_job_wakes_its_queue(store, mail, option, monkeypatch):
+    """The store's own workers hear of the job at once, and hear nothing of a repeated call."""
+    woken = []
+    monkeypatch.setattr(store._runtime.engine.auto, "_fire", lambda topic, _: woken.append(topic))
+    for _ in range(2):
+        await mail.using(**{option: 1}).enqueue(1)
+    assert woken == [Topic("queue", "mail")]
 
 
 async def test_a_repeated_idempotency_key_needs_no_transaction(mail, monkeypatch):
