@@ -34,7 +34,6 @@ def claimed(monkeypatch):
 
     monkeypatch.setattr(commits, "commit", recording)
     monkeypatch.setattr(prefetch, "QUICK_S", 1000)
-    monkeypatch.setattr(intake, "QUICK_S", 1000)
     return jobs
 
 
@@ -158,9 +157,9 @@ async def test_successors_follow_the_rules_of_prefetching(
 
 
 @on_sqlite
-async def test_a_busy_group_does_not_keep_the_only_slot(store, claimed, intakes, monkeypatch):
-    """Once another job has waited for the bound, the group's next job joins the queue."""
-    app = App(store, concurrency=1)
+async def test_a_busy_group_does_not_keep_the_only_slot(store, claimed, intakes):
+    """Once another job is waiting, the group's next job joins the queue."""
+    app = App(store)
 
     @app.task(name="other")
     async def other() -> None:
@@ -168,8 +167,8 @@ async def test_a_busy_group_does_not_keep_the_only_slot(store, claimed, intakes,
 
     async def interrupt(number):
         if number == 10:
+            intakes[0]._slots.limit = 1
             await other.enqueue()
-            monkeypatch.setattr(intake, "QUICK_S", 0)
             await until(lambda: intakes[0].routes["other"].group.ready)
 
     seen = await backlog(app, interrupt)
@@ -222,29 +221,35 @@ async def test_a_failed_commit_starts_no_successor(store, claimed, monkeypatch):
     assert (len(failed), seen) == (1, list(range(JOBS)))
 
 
-@on_sqlite
-async def test_a_successor_takes_a_slot_like_any_job(store, claimed, intakes):
-    """A job that is claimed in the same round does not run beside it in a worker with one slot."""
-    app, slots = App(store, concurrency=1), []
-    other = app.task(lambda: seen.append("other"), name="other")
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+async def test_a_worker_that_polls_looks_for_urgent_jobs(store, claimed, monkeypatch):
+    """No notification arrives behind a pooler, so the worker claims between two successors."""
+    app, session = App(store), store._runtime.session()
+    monkeypatch.setattr(type(store._runtime.engine.signals), "is_polling", True)
 
-    async def interrupt(number):
-        slots.append(intakes[0]._slots.running)
-        if number == 10:
-            await other.enqueue()
-            await until(lambda: intakes[0].routes["other"].group.ready)
+    @App(store).task(name="work")
+    def work(number: int) -> None:
+        """Declare the task as a producer would."""
 
-    seen = await backlog(app, interrupt)
+    async def enqueue_quietly(number):
+        if number == 15:
+            with monkeypatch.context() as patch:
+                write = session._write
+                patch.setattr(session, "_write", lambda _, *a, **k: write((), *a, **k))
+                await work.using(priority=9).enqueue(-1)
+
+    seen = await backlog(app, enqueue_quietly)
     async with running(app):
         await until(lambda: len(seen) > JOBS)
-    assert (bool(claimed), set(slots)) == (True, {1})
+    assert claimed
+    assert seen.index(-1) < 20
 
 
 @on_sqlite
 @pytest.mark.parametrize("cause", ["stop", "crash suspect", "no slot"])
 async def test_a_worker_that_may_not_claim_takes_no_successor(store, claimed, intakes, cause):
     """The job after the one during which that happens is left in its queue."""
-    app, stop = App(store, concurrency=1), StopToken()
+    app, stop = App(store), StopToken()
 
     async def interrupt(number):
         (each,) = intakes
@@ -253,7 +258,7 @@ async def test_a_worker_that_may_not_claim_takes_no_successor(store, claimed, in
         if cause == "crash suspect":
             each._isolation.request_isolation(each.routes["work"])
         elif cause == "no slot":
-            each._slots.reserved += 1
+            each._slots.limit = 0
         else:
             stop.stop()
             await until(lambda: each.prefetched.is_outdated)
@@ -280,3 +285,25 @@ async def test_a_commit_that_checks_the_epoch_takes_no_successor(store, claimed,
     async with running(app):
         await until(lambda: len(seen) >= JOBS)
     assert (seen, claimed) == (list(range(JOBS)), [])
+
+
+@on_sqlite
+async def test_a_slow_commit_holds_no_other_claimed_job(store, claimed, monkeypatch):
+    """No ordinary claim runs beside the commit, so its jobs cannot expire while they wait."""
+    commit, claim_many, busy, overlaps = commits.commit, intake.claim_many, [], []
+
+    async def slow(records, batch):
+        busy.append(next(iter(batch.values())).successors)
+        await asyncio.sleep(0.005)
+        try:
+            return await commit(records, batch)
+        finally:
+            busy.pop()
+
+    monkeypatch.setattr(commits, "commit", slow)
+    monkeypatch.setattr(intake, "claim_many", lambda *a: overlaps.extend(busy) or claim_many(*a))
+    seen = await backlog(app := App(store))
+    async with running(app):
+        await until(lambda: len(seen) == JOBS)
+    assert claimed
+    assert not any(overlaps)

@@ -94,7 +94,7 @@ class Dispatcher:
     async def claim(self, resuming: Batch | None = None) -> None:
         """Claim a batch of jobs, and either start them or keep them as prefetched jobs.
 
-        Also save the outcomes in `resuming`, which is the result of `take_resuming`.
+        With `resuming`, the result of `take_resuming`, save those outcomes and claim nothing else.
         """
         try:
             if not resuming and (count := self.wanted_ahead()):
@@ -154,7 +154,10 @@ class Dispatcher:
         if (seat := self.seat) is not None:
             seat.begin_claim()
         try:
-            runs = await self._intake.claim(self.budget.left, self._store.mark(), resuming)
+            if resuming:
+                runs = await self._intake.claim_successors(resuming, self._store.mark())
+            else:
+                runs = await self._intake.claim(self.budget.left, self._store.mark())
             admission = self._prefetched.admission
             if checked := admission.to_check(runs):
                 if len(checked) < len(runs):
