@@ -17,7 +17,7 @@ import pytest
 from value_corpus import LONG, pairs
 
 from alkstore_core import CodecError, payload, register_type
-from alkstore_core._codec import accelerated, decoding, jsontree
+from alkstore_core._codec import accelerated, base85, decoding, jsontree
 from alkstore_core._codec.registered import REGISTERED
 from alkstore_core._codec.structuring import structure_value
 from alkstore_core._codec.unset import unset_fields
@@ -170,6 +170,13 @@ def test_bytes_are_stored_as_the_base85_of_the_standard_library(size):
         text = base64.b85encode(data).decode()
         assert to_json(data, bytes) == to_json(bytearray(data), bytes) == text
         assert structure(encode_payload(text), bytes) == data
+
+
+@pytest.mark.parametrize("value", [3, [1]])
+def test_numbers_are_not_stored_as_bytes(value):
+    """`bytes(3)` would be three zeros."""
+    with pytest.raises(TypeError):
+        base85.encode(value)
 
 
 @pytest.mark.parametrize("wrong", ["|NsC1", "~~~~~", "0000 ", "0000\x01", "0000é", "0000\ud800"])

@@ -29,7 +29,7 @@ _RECIPROCAL: Final = 2**38 // 85 + 1
 
 def encode(value: bytes | bytearray | memoryview) -> str:
     """Return the Base85 text of a value."""
-    data, size = bytes(value), 4 * _BLOCK
+    data, size = memoryview(value or b"").tobytes(), 4 * _BLOCK
     end = len(data) - len(data) % size
     blocks = [_encode_block(data[start : start + size]) for start in range(0, end, size)]
     return b"".join([*blocks, base64.b85encode(data[end:])]).decode()

@@ -110,6 +110,21 @@ class TestEndOfTheWait:
             await _suspended(store, ref)
         assert (len(runs), (await stored_job(store, ref)).attempts) == (1, 0)
 
+    async def test_job_is_suspended_if_long_jobs_have_the_other_slots(self, store):
+        """Its children could not start otherwise."""
+        approve, runs = _approvals(app := App(store, concurrency=2, grace=0))
+        ref = await approve.enqueue()
+
+        @app.task(name="long")
+        async def long() -> None:
+            current_job()._context.run.began_at -= 1000
+            await asyncio.Event().wait()
+
+        async with running(app):
+            await _lingers(runs)
+            await long.enqueue()
+            await _suspended(store, ref)
+
     async def test_wait_restarts_the_timeout(self, store):
         """The time that the steps have used is not taken from the wait."""
         approve, runs = _approvals(app := App(store), timeout=300)
