@@ -20,8 +20,8 @@ from mutmut.mutation.mutators import mutation_operators
 
 AREAS = {
     "workflows": [
-        "alkstore_core/worker/_tasks/workflows/engine/**/*.py",
-        "alkstore_core/worker/_tasks/workflows/strict/*.py",
+        "alkstore_core/_workflows/engine/**/*.py",
+        "alkstore_core/_workflows/strict/*.py",
     ],
     "joining": [
         "alkstore_core/_store/joined.py",
@@ -31,7 +31,7 @@ AREAS = {
         "alkstore_sqlite/_joining.py",
     ],
     "parsers": [
-        "alkstore_core/_policy/interval.py",
+        "alkstore_core/support/policy/interval.py",
         "alkstore_core/_state/timetable.py",
         "alkstore_core/support/durations.py",
         "alkstore_core/support/sizes.py",
@@ -39,7 +39,7 @@ AREAS = {
         "alkstore_postgres/_connection/url*.py",
         "alkstore_sqlite/_urls.py",
     ],
-    "worker": ["alkstore_core/worker/_loop/jobs/*.py"],
+    "worker": ["alkstore_core/_worker/jobs/*.py"],
 }
 # A string's third operator, `string.wrap`, changes it in the same place.
 REDUNDANT = {"string.lower", "string.upper"}

@@ -11,7 +11,7 @@ from typing import Any
 from attrs import evolve
 
 from alkstore_core import StopToken, Store, open_store
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, new_ids
 from alkstore_core.headers import encode_headers
 from alkstore_core.jobspec import JobSpec

@@ -9,9 +9,9 @@ from unittest import mock
 from alkstore_core import NotSupported, open_store
 from alkstore_core._state.statistics import history
 from alkstore_core._store.records import Records
+from alkstore_core._worker.reporting import reporter
+from alkstore_core._worker.reporting.activity import Activity
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._loop.reporting import reporter
-from alkstore_core.worker._loop.reporting.activity import Activity
 from benchmarks.harness import QUEUE, Bench, Sample, fill, workload
 from benchmarks.workers import drain
 

@@ -201,7 +201,7 @@ SABOTEURS = {
     "streams.order": Saboteur(primitive("read", lambda real, *args: real.read(*args))),
     # Lists a property that does not fail.
     "streams.claims": Saboteur(
-        core("queues:Queue.claim_batch", _forever), also={"streams.order": "it is said to"}
+        core("_store.queues:Queue.claim_batch", _forever), also={"streams.order": "it is said to"}
     ),
     "streams.broken": Saboteur(nothing("trim", 0)),
     # These wait forever, block the event loop, and end the process.
@@ -210,7 +210,7 @@ SABOTEURS = {
         also={"locks.fenced": "it needs a lock", "locks.renewed": "this one too"},
         stateful=True,
     ),
-    "locks.fenced": Saboteur(core("locks:Lock.token", _busy), stateful=True),
+    "locks.fenced": Saboteur(core("_store.locks:Lock.token", _busy), stateful=True),
     "locks.renewed": Saboteur(primitive("renew", lambda *_: os._exit(3)), stateful=True),
     "places.reached": Saboteur(facts(reach="cluster"), stateful=True),
     "places.committed": Saboteur(

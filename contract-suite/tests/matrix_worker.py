@@ -28,7 +28,7 @@ from patches import forget_answers
 
 from alkstore_contract._runner.execute import run
 from alkstore_contract.harness import load_harness
-from alkstore_core._policy import backoff
+from alkstore_core.support.policy import backoff
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -33,7 +33,8 @@ Kinds of patches, each of which replaces exactly one thing:
 * `engine(name, f)`, `signals(name, f)`, `subscription(name, f)`: the same for their methods.
 * `core("module:function", f)`, `op("module:function", f)`: a function, method or property of
   `alkstore_core` or `alkstore_core.sql`; `f(real, *args)`. The path may lead into a class:
-  `core("queues:Queue.cancel", f)`, then `f(real, self, *args)`. `code` takes the full module.
+  `core("_store.queues:Queue.cancel", f)`, then `f(real, self, *args)`. `code` takes the full
+  module.
 * `constant("module:NAME", value)` of core; `statement("module:NAME", f)` of core's shared SQL,
   where `f(original)` is the new expression.
 * `facts(**changes)`: the engine declares something else than it does.

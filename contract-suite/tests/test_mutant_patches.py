@@ -23,11 +23,10 @@ from patches import (
 from sabotage import SabotagedHarness, Saboteur, read_tables
 from sqlalchemy import true
 
-from alkstore_core import queues
-from alkstore_core._policy import backoff
-from alkstore_core._store import requests
+from alkstore_core._store import queues, requests
 from alkstore_core.spi import Fired
 from alkstore_core.support import names
+from alkstore_core.support.policy import backoff
 
 
 def under(patch, show):
@@ -64,7 +63,12 @@ async def _job_of_a_transaction(store):
         (primitive("claim", lambda real, queue, worker, n: real.claim("other", worker, n)), []),
         (primitive("claim", lambda real, *args: real.notes.setdefault("jobs", [])), []),
         (op("ops.claims:claim", lambda real, queue, *rest: real("other", *rest)), []),
-        (core("queues:Queue.claim_batch", lambda real, self, worker, n: real(self, "v", 0)), []),
+        (
+            core(
+                "_store.queues:Queue.claim_batch", lambda real, self, worker, n: real(self, "v", 0)
+            ),
+            [],
+        ),
         (statement("ops.claims:BEST", lambda best: best.where(~true())), []),
     ],
 )
@@ -151,7 +155,7 @@ def test_an_inherited_method_is_replaced_in_one_class():
     own method, and `Queue` inherits that method again once the patch is removed.
     """
     before = queues.JobSource.sweep_expired, queues.Queue.sweep_expired
-    with core("queues:Queue.sweep_expired", lambda real, self: 7).installed():
+    with core("_store.queues:Queue.sweep_expired", lambda real, self: 7).installed():
         assert queues.JobSource.sweep_expired is before[0]
         assert queues.Queue.sweep_expired(None) == 7
     assert (queues.JobSource.sweep_expired, queues.Queue.sweep_expired) == before
@@ -173,7 +177,7 @@ def test_a_constant_is_replaced_and_put_back():
     """A fault-injection patch sets core's `MAX_BACKOFF_S` constant to 0, so the computed retry
     delay becomes 0. Removing the patch restores the constant.
     """
-    with constant("_policy.backoff:MAX_BACKOFF_S", 0).installed():
+    with constant("support.policy.backoff:MAX_BACKOFF_S", 0).installed():
         assert backoff.MAX_BACKOFF_S == 0
         assert backoff.backoff_delay(5, 1) == 0
     assert backoff.MAX_BACKOFF_S == 3600

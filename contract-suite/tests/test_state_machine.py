@@ -66,7 +66,7 @@ FAULTS = {
     ),
     "the backoff does not grow": (
         machine.Queues,
-        core("_policy.backoff:backoff_delay", lambda real, base, attempt: real(base, 1)),
+        core("support.policy.backoff:backoff_delay", lambda real, base, attempt: real(base, 1)),
     ),
     "a sweep forgets no dead job": (machine.Queues, nothing("purge_retired", 0)),
     "a purge takes everything": (
@@ -76,7 +76,7 @@ FAULTS = {
     "a failed delivery counts as done": (
         machine.Outboxes,
         core(
-            "jobs:JobHandle.retry",
+            "_store.jobs:JobHandle.retry",
             lambda real, handle, error=None, delay=None: (
                 handle.ack() if isinstance(error, Exception) else real(handle, error, delay)
             ),
@@ -107,13 +107,15 @@ FAULTS = {
     "63 boundaries are caught up with": (
         machine.Schedules,
         core(
-            "_policy.interval:due_boundaries", lambda real, at, step, now: real(at, step, now, 63)
+            "support.policy.interval:due_boundaries",
+            lambda real, at, step, now: real(at, step, now, 63),
         ),
     ),
     "a boundary fires a second late": (
         machine.Schedules,
         core(
-            "_policy.interval:due_boundaries", lambda real, at, step, now: real(at, step, now - 1)
+            "support.policy.interval:due_boundaries",
+            lambda real, at, step, now: real(at, step, now - 1),
         ),
     ),
     "an enqueue wakes nobody": (

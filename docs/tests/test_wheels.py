@@ -48,7 +48,7 @@ BRINGS = {
 IMPORT_ALL_BUT_SQL = """
 import importlib, pkgutil, sys, alkstore_core
 extras = {f"alkstore_core.{name}" for name in ("cli", "django", "otel", "prometheus", "sql", "web")}
-extras.add("alkstore_core._supervisor")  # part of the cli extra
+extras.add("alkstore_core._app.supervisor")  # part of the cli extra
 def import_all(package):  # walk_packages would import alkstore_core.sql to look into it
     for found in pkgutil.iter_modules(package.__path__, package.__name__ + "."):
         if found.name not in extras:

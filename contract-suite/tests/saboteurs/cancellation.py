@@ -76,7 +76,7 @@ async def _committed_by_cancelling(real, stream, entries, **wake):
 
 
 SABOTEURS = {
-    "cancellation.ack": Saboteur(core("jobs:JobHandle.ack", _settled_by_cancelling)),
+    "cancellation.ack": Saboteur(core("_store.jobs:JobHandle.ack", _settled_by_cancelling)),
     "cancellation.enqueue": Saboteur(primitive("insert_jobs", _jobs_one_by_one, where="auto")),
     "cancellation.leaks": Saboteur(
         code("alkstore_mem._engine:Client.run", _exhausted_by_cancelling)
@@ -84,7 +84,7 @@ SABOTEURS = {
     "cancellation.lock": Saboteur(primitive("acquire", _locked_for_nobody)),
     "cancellation.neighbours": Saboteur(primitive("insert_jobs", _takes_a_neighbour, where="auto")),
     "cancellation.publish": Saboteur(primitive("append", _events_one_by_one, where="auto")),
-    "cancellation.retry": Saboteur(core("jobs:JobHandle.retry", _settled_by_cancelling)),
+    "cancellation.retry": Saboteur(core("_store.jobs:JobHandle.retry", _settled_by_cancelling)),
     "cancellation.save_offset": Saboteur(
         primitive("save_offset", _set_back_by_cancelling, where="auto")
     ),

@@ -49,14 +49,14 @@ SABOTEURS = {
         core("integers:check_duration", _looks_like_an_outage),
         also={"errors.family": "it checks the class for a ttl of 0"},
     ),
-    "errors.family": Saboteur(core("_policy.interval:parse_every", _odd_spec)),
-    "errors.values": Saboteur(core("streams:StreamHandle.trim_to", _nothing_is_an_error)),
+    "errors.family": Saboteur(core("support.policy.interval:parse_every", _odd_spec)),
+    "errors.values": Saboteur(core("_store.streams:StreamHandle.trim_to", _nothing_is_an_error)),
     "errors.closed_handles": Saboteur(
-        core("jobs:JobHandle.heartbeat", _false_when_closed),
+        core("_store.jobs:JobHandle.heartbeat", _false_when_closed),
         also={"lifecycle.handles_after_close": "it calls handles of a closed store as well"},
     ),
     "errors.open_claims": Saboteur(
-        core("_runtime.lifecycle:Runtime.close", _jobs_given_back),
+        core("_store.runtime.lifecycle:Runtime.close", _jobs_given_back),
         also={
             "durability.claims": "its claims outlive their stores",
             "durability.jobs": "one of its jobs is claimed when the store closes",

@@ -57,7 +57,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "inspection.queues_emptied": Saboteur(primitive("names", _ever_seen), stateful=True),
-    "inspection.outboxes": Saboteur(core("store:Store.outboxes", _short_names)),
+    "inspection.outboxes": Saboteur(core("_store.store:Store.outboxes", _short_names)),
     "inspection.streams": Saboteur(
         primitive("trim", _mark_left),
         also={"copy.consumers": "it trims a stream whole"},

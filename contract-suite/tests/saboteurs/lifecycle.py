@@ -11,7 +11,7 @@ def silent_while(state):
     async def diagnose(real, self):
         return [] if self._runtime._state == state else await real(self)
 
-    return core("store:Store.diagnose", diagnose)
+    return core("_store.store:Store.diagnose", diagnose)
 
 
 async def _stays_open_on_errors(real, self, kind, error, traceback):
@@ -89,21 +89,23 @@ def _only_when_open(real, self, name):
 SABOTEURS = {
     "lifecycle.after_close": Saboteur(silent_while("closed")),
     "lifecycle.before_open": Saboteur(silent_while("new")),
-    "lifecycle.block": Saboteur(core("store:Store.__aexit__", _stays_open_on_errors)),
-    "lifecycle.close.again": Saboteur(core("_runtime.lifecycle:Runtime.close", _never_opened)),
+    "lifecycle.block": Saboteur(core("_store.store:Store.__aexit__", _stays_open_on_errors)),
+    "lifecycle.close.again": Saboteur(
+        core("_store.runtime.lifecycle:Runtime.close", _never_opened)
+    ),
     "lifecycle.close.give_backs": Saboteur(
-        core("_runtime.lifecycle:Runtime._settle", _nobody_waits)
+        core("_store.runtime.lifecycle:Runtime._settle", _nobody_waits)
     ),
     "lifecycle.close.others": Saboteur(
         code("alkstore_mem._engine:MemEngine.close", _takes_the_others),
         also={"receivers.neighbours": "it closes a client beside another"},
     ),
     "lifecycle.close.receivers": Saboteur(
-        core("wakes:WakeReceiver.recv", _error_at_the_end),
+        core("_store.wakes:WakeReceiver.recv", _error_at_the_end),
         also={"receivers.neighbours": "it looks at the receiver of a client that closed"},
     ),
     "lifecycle.close.transactions": Saboteur(
-        core("_runtime.transaction:OpenTx.end", _commits_at_closing),
+        core("_store.runtime.transaction:OpenTx.end", _commits_at_closing),
         also={
             "lifecycle.close.under_way": "a transaction is open when it closes",
             "lifecycle.handles_after_close": "a transaction is open when it closes",
@@ -111,12 +113,12 @@ SABOTEURS = {
         stateful=True,
     ),
     "lifecycle.close.under_way": Saboteur(
-        core("_runtime.lifecycle:Runtime.wait_to_write", _closed_by_another_name)
+        core("_store.runtime.lifecycle:Runtime.wait_to_write", _closed_by_another_name)
     ),
     "lifecycle.handles_after_close": Saboteur(
-        core("streams:EventReceiver.save_offset", _saves_nowhere)
+        core("_store.streams:EventReceiver.save_offset", _saves_nowhere)
     ),
-    "lifecycle.open.closed": Saboteur(core("_runtime.lifecycle:Runtime.open", _opens_again)),
+    "lifecycle.open.closed": Saboteur(core("_store.runtime.lifecycle:Runtime.open", _opens_again)),
     "lifecycle.open.together": Saboteur(
         engine("open", _five_at_most),
         also={
@@ -124,9 +126,9 @@ SABOTEURS = {
             "queues.claim.cancelled_batch": "it opens as many stores",
         },
     ),
-    "lifecycle.open.twice": Saboteur(core("_runtime.lifecycle:Runtime.open", _opens_anew)),
+    "lifecycle.open.twice": Saboteur(core("_store.runtime.lifecycle:Runtime.open", _opens_anew)),
     "lifecycle.unopened_handles": Saboteur(
-        core("store:Store.outbox", _only_when_open),
+        core("_store.store:Store.outbox", _only_when_open),
         also={"names.at_once": "it needs no open store either"},
     ),
 }

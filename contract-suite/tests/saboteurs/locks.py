@@ -198,7 +198,7 @@ def _another_error(real, self, when):
 
 
 SABOTEURS = {
-    "locks.acquire.free": Saboteur(core("locks:Lock.name", lambda real, self: self._owner)),
+    "locks.acquire.free": Saboteur(core("_store.locks:Lock.name", lambda real, self: self._owner)),
     "locks.acquire.held": Saboteur(
         primitive("acquire", _prolonged_by_an_attempt),
         also={
@@ -305,28 +305,31 @@ SABOTEURS = {
         stateful=True,
     ),
     "locks.renew.superseded": Saboteur(
-        core("locks:Lock.renew", _by_name("renew", lambda own: not own)), stateful=True
+        core("_store.locks:Lock.renew", _by_name("renew", lambda own: not own)), stateful=True
     ),
     "locks.release.superseded": Saboteur(
-        core("locks:Lock.release", _by_name("release_lock", lambda own: not own)), stateful=True
+        core("_store.locks:Lock.release", _by_name("release_lock", lambda own: not own)),
+        stateful=True,
     ),
     "locks.renew.fenced": Saboteur(
-        core("locks:Lock.renew", _by_name("renew", lambda own: own)),
+        core("_store.locks:Lock.renew", _by_name("renew", lambda own: own)),
         also={"locks.release.once": "there the owner has a newer lease, too"},
         stateful=True,
     ),
     "locks.release.fenced": Saboteur(
-        core("locks:Lock.release", _by_name("release_lock", lambda own: own)),
+        core("_store.locks:Lock.release", _by_name("release_lock", lambda own: own)),
         also={
             "locks.release.once": "there the owner has a newer lease, too",
             "locks.block.lapsed": "leaving the block of the old lease releases the newer one",
         },
         stateful=True,
     ),
-    "locks.race": Saboteur(core("locks:Lock.renew", _renewed_in_two_steps)),
-    "locks.block.releases": Saboteur(core("locks:Lock.__aexit__", _kept_on(ZeroDivisionError))),
-    "locks.block.cancelled": Saboteur(
-        core("locks:Lock.__aexit__", _kept_on(asyncio.CancelledError))
+    "locks.race": Saboteur(core("_store.locks:Lock.renew", _renewed_in_two_steps)),
+    "locks.block.releases": Saboteur(
+        core("_store.locks:Lock.__aexit__", _kept_on(ZeroDivisionError))
     ),
-    "locks.block.lapsed": Saboteur(core("locks:Lock._lost", _another_error), stateful=True),
+    "locks.block.cancelled": Saboteur(
+        core("_store.locks:Lock.__aexit__", _kept_on(asyncio.CancelledError))
+    ),
+    "locks.block.lapsed": Saboteur(core("_store.locks:Lock._lost", _another_error), stateful=True),
 }

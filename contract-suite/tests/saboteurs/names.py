@@ -99,11 +99,11 @@ SABOTEURS = {
             lambda real, kind, value: real(kind, value.decode() if value == b"bytes" else value),
         )
     ),
-    "names.at_once": Saboteur(core("store:Store.stream", _unchecked_unless_open)),
+    "names.at_once": Saboteur(core("_store.store:Store.stream", _unchecked_unless_open)),
     "names.target": Saboteur(core("_store.requests:schedule", _schedule)),
     "names.derived": Saboteur(
         core(
-            "store:Store.queue",
+            "_store.store:Store.queue",
             lambda real, self, value, opts=None: real(
                 self, "x" if value == "__alkstore_outbox:mail" else value, opts
             ),

@@ -183,7 +183,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "notify.wakes": Saboteur(
-        core("store:Store.notify", _only_bare),
+        core("_store.store:Store.notify", _only_bare),
         also={
             "notify.payload.codec": "its dict is not looked at",
             "payloads.refused": "its dict is not looked at",

@@ -40,7 +40,7 @@ SABOTEURS = {
     "numbers.usable_tx": Saboteur(core("_store.tx_methods:TxOps.get_job_tx", _refusal_spoils)),
     "numbers.extents": Saboteur(
         core(
-            "queues:JobSource.dead_jobs",
+            "_store.queues:JobSource.dead_jobs",
             lambda real, self, limit=100, after_id=0: real(
                 self, 1 if limit == -1 else limit, after_id
             ),

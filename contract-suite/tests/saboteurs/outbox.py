@@ -6,7 +6,7 @@ from attrs import evolve
 from sabotage import Saboteur, constant, core, primitive
 
 from alkstore_core import EnqueueOpts, QueueOpts
-from alkstore_core._policy.options import PLAIN, OptionResolver
+from alkstore_core.support.policy.options import PLAIN, OptionResolver
 
 OUTBOX = "__alkstore_outbox:"
 RETAINING = OptionResolver(
@@ -38,7 +38,7 @@ def delivering(deliver):
 
         return real(self, worker, around)
 
-    return core("outboxes:Outbox.run_once", run_once)
+    return core("_store.outboxes:Outbox.run_once", run_once)
 
 
 def _own_attempts(real, outbox, payload, opts):
@@ -145,7 +145,7 @@ async def _shared(real, queue, worker, limit):
 
 
 SABOTEURS = {
-    "outbox.stamps": Saboteur(constant("_policy.options:OUTBOX", RETAINING)),
+    "outbox.stamps": Saboteur(constant("support.policy.options:OUTBOX", RETAINING)),
     "outbox.options": Saboteur(
         core("_store.requests:outbox_enqueue", _own_attempts), stateful=True
     ),
@@ -179,7 +179,7 @@ SABOTEURS = {
         )
     ),
     "outbox.apart": Saboteur(
-        core("store:Store.queues", _all_queues),
+        core("_store.store:Store.queues", _all_queues),
         also={
             "inspection.clients": "it lists queues beside an outbox",
             "inspection.outboxes": "queues and outboxes are listed apart",
@@ -198,10 +198,12 @@ SABOTEURS = {
     ),
     "outbox.backing.redrive": Saboteur(of_outboxes("redrive", _plain_redrive), stateful=True),
     "outbox.backing.sweep": Saboteur(of_outboxes("sweep", lambda *_: 0), stateful=True),
-    "outbox.run.nothing": Saboteur(core("outboxes:Outbox.run_once", _delayed_count), stateful=True),
+    "outbox.run.nothing": Saboteur(
+        core("_store.outboxes:Outbox.run_once", _delayed_count), stateful=True
+    ),
     "outbox.run.success": Saboteur(
         core(
-            "outboxes:Outbox.run_once",
+            "_store.outboxes:Outbox.run_once",
             lambda real, self, worker, delivery: real(
                 self, worker.title() if isinstance(worker, str) else worker, delivery
             ),
@@ -209,14 +211,14 @@ SABOTEURS = {
         stateful=True,
     ),
     "outbox.run.one": Saboteur(
-        core("outboxes:Outbox.run_once", _two),
+        core("_store.outboxes:Outbox.run_once", _two),
         also={"outbox.backing.inspect": "a second message is buried, too"},
         stateful=True,
     ),
     "outbox.run.failure": Saboteur(delivering(_at_once), stateful=True),
     "outbox.run.exhausted": Saboteur(delivering(_never_dead), stateful=True),
     "outbox.run.settled": Saboteur(
-        core("outboxes:Outbox.run_once", _drops_what_was_released), stateful=True
+        core("_store.outboxes:Outbox.run_once", _drops_what_was_released), stateful=True
     ),
     "outbox.run.cancelled": Saboteur(delivering(_fails_when_cancelled)),
     "outbox.run.slow": Saboteur(
@@ -230,7 +232,7 @@ SABOTEURS = {
     "outbox.run.exclusive": Saboteur(of_outboxes("claim", _shared)),
     "outbox.run.worker": Saboteur(
         core(
-            "outboxes:Outbox.run_once",
+            "_store.outboxes:Outbox.run_once",
             lambda real, self, worker, delivery: real(
                 self, "w" if worker == " " else worker, delivery
             ),

@@ -5,8 +5,8 @@ import asyncio
 from rowops import write
 from sabotage import Saboteur, arguments, core, engine, primitive, spec
 
-from alkstore_core._policy.options import PLAIN
 from alkstore_core.spi import Entry
+from alkstore_core.support.policy.options import PLAIN
 
 
 async def _shared(real, queue, worker, limit):
@@ -93,7 +93,7 @@ SABOTEURS = {
         spec(visibility_timeout_s=lambda seconds: 5 if seconds == 1 else seconds)
     ),
     "processes.killed.transaction": Saboteur(
-        core("_runtime.lifecycle:Runtime._settle", _closing_commits),
+        core("_store.runtime.lifecycle:Runtime._settle", _closing_commits),
         also={
             "lifecycle.close.transactions": "closing rolls open transactions back",
             "lifecycle.close.under_way": "there a transaction is open, too",
@@ -121,7 +121,7 @@ SABOTEURS = {
     ),
     "processes.scheduler": Saboteur(core("_store.scheduler:_Runner._standby", _standby_fires)),
     "processes.killed.leader": Saboteur(
-        core("_policy.interval:due_boundaries", _forgets_a_long_rest),
+        core("support.policy.interval:due_boundaries", _forgets_a_long_rest),
         also={"scheduler.catch_up.each": "a schedule of one second rests for longer there"},
         stateful=True,
     ),

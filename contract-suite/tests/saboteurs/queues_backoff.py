@@ -6,14 +6,14 @@ from sabotage import Saboteur, constant, core
 def backoff(change):
     """Wait as `change(wait, base, attempt)` says."""
     return core(
-        "_policy.backoff:backoff_delay",
+        "support.policy.backoff:backoff_delay",
         lambda real, base, attempt, *rng: change(real(base, attempt, *rng), base, attempt),
     )
 
 
 def text(change):
     """Keep another text of an error."""
-    return core("_policy.error_text:storable_error", lambda real, error: real(change(error)))
+    return core("support.policy.error_text:storable_error", lambda real, error: real(change(error)))
 
 
 SABOTEURS = {
@@ -52,7 +52,7 @@ SABOTEURS = {
             )
         )
     ),
-    "queues.error.long": Saboteur(constant("_policy.error_text:MAX_ERROR_BYTES", 8191)),
+    "queues.error.long": Saboteur(constant("support.policy.error_text:MAX_ERROR_BYTES", 8191)),
     "queues.error.whole": Saboteur(
         # Characters are counted, not bytes.
         text(

@@ -12,7 +12,7 @@ from alkstore_core.sql.tables import PROCESSING, jobs
 
 def acked(change):
     """`ack_batch` with other items, or another answer."""
-    return core("queues:JobSource.ack_batch", change)
+    return core("_store.queues:JobSource.ack_batch", change)
 
 
 def _first_kind_only(real, self, items, worker):
@@ -138,7 +138,7 @@ SABOTEURS = {
     ),
     "queues.ack_batch.reclaimed": Saboteur(primitive("ack", _newer_too), stateful=True),
     "queues.ack_batch.settles": Saboteur(
-        core("jobs:JobHandle.retry", _said_again),
+        core("_store.jobs:JobHandle.retry", _said_again),
         also={"queues.ack.settles": "a retry after the ack is told it was done"},
         stateful=True,
     ),
@@ -147,7 +147,7 @@ SABOTEURS = {
     "queues.ack_batch.no_deadlock": Saboteur(primitive("ack_ids", _hurried)),
     "queues.release_batch.restores": Saboteur(
         core(
-            "queues:JobSource.release_batch",
+            "_store.queues:JobSource.release_batch",
             lambda real, self, handles: real(self, handles[:-1] if len(handles) == 3 else handles),
         ),
         also={"queues.heartbeat_batch.extends": "it gives three back"},
@@ -158,7 +158,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "queues.release_batch.large": Saboteur(
-        core("queues:JobSource.release_batch", _at_most_a_chunk)
+        core("_store.queues:JobSource.release_batch", _at_most_a_chunk)
     ),
     "queues.heartbeat_batch.extends": Saboteur(
         arguments(
@@ -176,7 +176,7 @@ SABOTEURS = {
     ),
     "queues.heartbeat_batch.large": Saboteur(
         core(
-            "queues:JobSource.heartbeat_batch",
+            "_store.queues:JobSource.heartbeat_batch",
             lambda real, self, handles, s: real(self, list(handles)[:1000], s),
         )
     ),

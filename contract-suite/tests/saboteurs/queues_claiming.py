@@ -184,10 +184,10 @@ SABOTEURS = {
         stateful=True,
     ),
     "queues.claim.backlog": Saboteur(primitive("claim", _short_sighted)),
-    "queues.claim.limit": Saboteur(constant("queues:MAX_CLAIM", 200_000)),
+    "queues.claim.limit": Saboteur(constant("_store.queues:MAX_CLAIM", 200_000)),
     "queues.claim.nothing": Saboteur(
         # An empty answer that is none.
-        core("queues:JobSource.claim_batch", _none_for_five),
+        core("_store.queues:JobSource.claim_batch", _none_for_five),
         also={"errors.values": "it asks for five of an empty queue as well"},
     ),
 }

@@ -5,7 +5,7 @@ from rowops import write
 from sabotage import Saboteur, arguments, core, engine, primitive, result, spec
 
 from alkstore_core import CodecError, DatabaseError, JobState
-from alkstore_core._policy.options import PLAIN
+from alkstore_core.support.policy.options import PLAIN
 
 LAST = 2**63 - 1
 
@@ -122,7 +122,7 @@ SABOTEURS = {
     ),
     "queues.enqueue.delay_wins": Saboteur(
         core(
-            "_policy.options:OptionResolver.resolve",
+            "support.policy.options:OptionResolver.resolve",
             lambda real, self, opts=None: real(
                 self,
                 evolve(opts, delay=None)
@@ -134,13 +134,13 @@ SABOTEURS = {
     ),
     "queues.enqueue.attempts_clamped": Saboteur(
         core(
-            "_policy.options:_attempts",
+            "support.policy.options:_attempts",
             lambda real, n: 1 - n if type(n) is int and -10 < n < 0 else real(n),
         ),
         stateful=True,
     ),
     "queues.enqueue.refused": Saboteur(
-        core("queues:Queue.enqueue_many", _prefix_stored),
+        core("_store.queues:Queue.enqueue_many", _prefix_stored),
         also={"payloads.refused": "it gives batches too"},
         stateful=True,
     ),

@@ -5,7 +5,7 @@ from rowops import run
 from sabotage import Saboteur, arguments, constant, core, primitive
 
 from alkstore_core import JobState
-from alkstore_core._runtime.claim import _release_unseen
+from alkstore_core._store.runtime.claim import _release_unseen
 from alkstore_core.spi import Claim
 from alkstore_core.sql.ops.dead_letters import bury_ids
 
@@ -106,7 +106,7 @@ SABOTEURS = {
         },
     ),
     "queues.claim.cancelled_at_answer": Saboteur(
-        core("_runtime.lifecycle:Runtime.spawn", _not_begun),
+        core("_store.runtime.lifecycle:Runtime.spawn", _not_begun),
         also={
             "queues.claim.cancelled": "some of its cancellations come as late",
             "queues.claim.cancelled_batch": "some of its cancellations come as late",

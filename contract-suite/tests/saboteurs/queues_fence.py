@@ -106,7 +106,7 @@ def settled(ended):
         session = self._runtime.session()
         return ended(self.job, await session.get_job(self.job.queue, self.job.id))
 
-    return Saboteur(core("jobs:JobHandle.heartbeat", called), stateful=True)
+    return Saboteur(core("_store.jobs:JobHandle.heartbeat", called), stateful=True)
 
 
 SABOTEURS = {

@@ -155,7 +155,7 @@ SABOTEURS = {
     "queues.retry.at_once": Saboteur(
         # Less than none taken for none given.
         core(
-            "jobs:JobHandle.retry",
+            "_store.jobs:JobHandle.retry",
             lambda real, self, err=None, delay=None: real(
                 self, err, None if type(delay) is int and -(2**63) <= delay < 0 else delay
             ),
@@ -163,9 +163,11 @@ SABOTEURS = {
         stateful=True,
     ),
     "queues.retry.error": Saboteur(primitive("requeue", _error_kept), stateful=True),
-    "queues.retry.exhausted": Saboteur(core("jobs:JobHandle.retry", _one_more), stateful=True),
+    "queues.retry.exhausted": Saboteur(
+        core("_store.jobs:JobHandle.retry", _one_more), stateful=True
+    ),
     "queues.retry.exhausted_text": Saboteur(
-        constant("jobs:EXHAUSTED", "no attempts left"), stateful=True
+        constant("_store.jobs:EXHAUSTED", "no attempts left"), stateful=True
     ),
     "queues.retry.expiry": Saboteur(
         statement("ops.queues:REQUEUE", lambda requeue: requeue.values(expires_at=null())),
@@ -192,7 +194,7 @@ SABOTEURS = {
         },
         stateful=True,
     ),
-    "queues.fail.text": Saboteur(constant("jobs:FAILED", "error"), stateful=True),
+    "queues.fail.text": Saboteur(constant("_store.jobs:FAILED", "error"), stateful=True),
     "queues.release.restores": Saboteur(
         statement("ops.queues:RELEASE", lambda release: release.values(last_error=null())),
         stateful=True,
@@ -203,12 +205,12 @@ SABOTEURS = {
         stateful=True,
     ),
     "queues.handle.raised": Saboteur(
-        core("jobs:JobHandle.heartbeat", _spoiled),
+        core("_store.jobs:JobHandle.heartbeat", _spoiled),
         also={"numbers.durations": "it acks after a refused heartbeat"},
     ),
     "queues.handle.snapshot": Saboteur(
         core(
-            "jobs:JobHandle.job",
+            "_store.jobs:JobHandle.job",
             lambda real, self: (
                 evolve(real(self), state=JobState.DEAD) if self.settled else real(self)
             ),

@@ -122,9 +122,9 @@ SABOTEURS = {
             "lifecycle.close.receivers": "it ends receivers that wait",
         },
     ),
-    "receivers.final": Saboteur(core("wakes:WakeReceiver.recv", _revived)),
+    "receivers.final": Saboteur(core("_store.wakes:WakeReceiver.recv", _revived)),
     "receivers.iteration": Saboteur(
-        core("wakes:WakeReceiver.__anext__", _never_over),
+        core("_store.wakes:WakeReceiver.__anext__", _never_over),
         also={"lifecycle.close.receivers": "it iterates to the end"},
     ),
     "receivers.level": Saboteur(core("hub:HubSubscription.fire", _one_by_one)),
@@ -137,15 +137,15 @@ SABOTEURS = {
     ),
     "receivers.sever": Saboteur(facts(receiver_closes_on="loss")),
     "receivers.several": Saboteur(
-        core("_runtime.queue_wakes:QueueWakes.announce", _only_the_first),
+        core("_store.runtime.queue_wakes:QueueWakes.announce", _only_the_first),
         stateful=True,
     ),
     "receivers.stop": Saboteur(
-        core("_runtime.receiver:_end_on", _noted_only),
+        core("_store.runtime.receiver:_end_on", _noted_only),
         also={"receivers.stop.thread": "its receivers wait as well"},
     ),
     "receivers.stop.before": Saboteur(
-        core("_runtime.receiver:Receiver.__init__", _stop_is_for_later)
+        core("_store.runtime.receiver:Receiver.__init__", _stop_is_for_later)
     ),
     "receivers.stop.thread": Saboteur(core("stop:StopToken.stop", _deaf_to_threads)),
 }

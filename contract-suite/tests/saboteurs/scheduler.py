@@ -4,10 +4,10 @@ from attrs import evolve
 from sabotage import Saboteur, core, primitive, result
 
 from alkstore_core import DatabaseError, InvalidSpec
-from alkstore_core._policy.interval import parse_every
-from alkstore_core._policy.options import PLAIN
 from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.support.names import SCHEDULER_LOCK
+from alkstore_core.support.policy.interval import parse_every
+from alkstore_core.support.policy.options import PLAIN
 
 START = 1_700_000_000
 _SPEC = PLAIN.resolve()
@@ -109,7 +109,7 @@ def due(fires=lambda fires, interval: fires, cap=lambda interval: 64):
         found = real(next_fire_at, interval, now, cap(interval))
         return found._replace(fires=fires(found.fires, interval))
 
-    return core("_policy.interval:due_boundaries", boundaries)
+    return core("support.policy.interval:due_boundaries", boundaries)
 
 
 async def _undone_by_release(real, name, token, **wake):
@@ -201,14 +201,14 @@ def waking(when):
 
 
 SABOTEURS = {
-    "scheduler.grammar.valid": Saboteur(core("_policy.interval:parse_every", _one_space)),
+    "scheduler.grammar.valid": Saboteur(core("support.policy.interval:parse_every", _one_space)),
     "scheduler.grammar.invalid": Saboteur(
         core(
-            "_policy.interval:parse_every",
+            "support.policy.interval:parse_every",
             lambda real, spec: real(spec.removesuffix("\n") if isinstance(spec, str) else spec),
         )
     ),
-    "scheduler.grammar.kept": Saboteur(core("store:Store.schedule", _refusal_unschedules)),
+    "scheduler.grammar.kept": Saboteur(core("_store.store:Store.schedule", _refusal_unschedules)),
     "scheduler.stored": Saboteur(
         result("put_schedule", lambda plan: evolve(plan, expires=None)),
         also={"inspection.schedules": "it compares what schedule() gave with the list"},
@@ -230,7 +230,7 @@ SABOTEURS = {
     "scheduler.fire.stamps": Saboteur(fired(expires=lambda plan: None), stateful=True),
     "scheduler.fire.ordinary": Saboteur(
         core(
-            "_policy.options:OptionResolver.resolve_scheduled",
+            "support.policy.options:OptionResolver.resolve_scheduled",
             lambda real, self, opts=None: evolve(real(self, opts), delay=1),
         ),
         also={"scheduler.fire.stamps": "it looks at the ready time"},

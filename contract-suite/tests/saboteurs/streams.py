@@ -140,7 +140,7 @@ SABOTEURS = {
         )
     ),
     "streams.publish.many_whole": Saboteur(
-        core("streams:StreamHandle.publish_many", _prefix_stored),
+        core("_store.streams:StreamHandle.publish_many", _prefix_stored),
         also={
             "payloads.refused": "it gives such a batch",
         },

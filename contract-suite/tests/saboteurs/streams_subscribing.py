@@ -176,12 +176,14 @@ SABOTEURS = {
     "streams.no_skip.subscribers": Saboteur(
         crowded(4), also={"streams.concurrent": "it has as many publishers"}
     ),
-    "streams.save.interleaved": Saboteur(core("streams:EventReceiver.save_offset", _set_back)),
+    "streams.save.interleaved": Saboteur(
+        core("_store.streams:EventReceiver.save_offset", _set_back)
+    ),
     "streams.save.receiver": Saboteur(
-        core("streams:EventReceiver.save_offset", _saves_nothing_read)
+        core("_store.streams:EventReceiver.save_offset", _saves_nothing_read)
     ),
     "streams.subscribe.attaching": Saboteur(
-        core("streams:EventReceiver.__init__", _deaf_while_attaching)
+        core("_store.streams:EventReceiver.__init__", _deaf_while_attaching)
     ),
     "streams.subscribe.live": Saboteur(
         primitive("append", _fourth_unannounced, where="auto"),
@@ -191,20 +193,22 @@ SABOTEURS = {
         },
     ),
     "streams.subscribe.own_place": Saboteur(
-        core("streams:EventReceiver._read_page", _follows_the_saved_offset), stateful=True
+        core("_store.streams:EventReceiver._read_page", _follows_the_saved_offset), stateful=True
     ),
     "streams.subscribe.reading": Saboteur(
-        core("streams:EventReceiver._read_page", _deaf_while_reading),
+        core("_store.streams:EventReceiver._read_page", _deaf_while_reading),
         also={"streams.no_skip.subscribers": "its last event is published during a read"},
     ),
-    "streams.subscribe.replay": Saboteur(core("streams:EventReceiver._read_page", _one_page)),
+    "streams.subscribe.replay": Saboteur(
+        core("_store.streams:EventReceiver._read_page", _one_page)
+    ),
     "streams.subscribe.resume": Saboteur(
-        core("streams:EventReceiver.__init__", _once_more),
+        core("_store.streams:EventReceiver.__init__", _once_more),
         also={"durability.streams": "a consumer comes back after a reopening"},
         stateful=True,
     ),
     "streams.subscribe.two": Saboteur(
-        core("streams:EventReceiver.recv", _shared_out),
+        core("_store.streams:EventReceiver.recv", _shared_out),
         also={"receivers.several": "two of its subscribers are one consumer's"},
         stateful=True,
     ),

@@ -74,7 +74,7 @@ SABOTEURS = {
         also={"time.now": "the job's stamp is not what now() says"},
     ),
     # Its machine's, whichever clock it was given.
-    "time.now": Saboteur(core("store:Store.now", _of_this_machine)),
+    "time.now": Saboteur(core("_store.store:Store.now", _of_this_machine)),
     "time.per_call": Saboteur(primitive("insert_jobs", _since_the_first, where="tx")),
     "time.tx_judges": Saboteur(primitive("get_job", _read_and_kept, where="tx")),
     "time.clients": Saboteur(

@@ -168,7 +168,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "transactions.shared_handle": Saboteur(
-        core("_runtime.transaction:OpenTx.__aenter__", _one_at_a_time)
+        core("_store.runtime.transaction:OpenTx.__aenter__", _one_at_a_time)
     ),
     "transactions.time": Saboteur(
         engine("begin", _time_stands_still),

@@ -6,9 +6,9 @@ import weakref
 from sabotage import Saboteur, core, primitive
 
 from alkstore_core import AlkstoreError, CodecError, DatabaseError, InvalidName
-from alkstore_core._runtime.lifecycle import quietly
-from alkstore_core._runtime.transaction import ended_error
 from alkstore_core._store import requests
+from alkstore_core._store.runtime.lifecycle import quietly
+from alkstore_core._store.runtime.transaction import ended_error
 
 PREFIX = "__alkstore_"
 
@@ -205,7 +205,7 @@ def waits_for_itself(name):
         if call != name:
             await real(self, call, *args, **urgent)
 
-    return core("_runtime.lifecycle:Runtime.wait_to_write", turn)
+    return core("_store.runtime.lifecycle:Runtime.wait_to_write", turn)
 
 
 def _last_first(real, self, lease):
@@ -216,7 +216,7 @@ def _last_first(real, self, lease):
 
 SABOTEURS = {
     "transactions.begin.cancelled": Saboteur(
-        core("_runtime.transaction:begin", _begun_for_nobody),
+        core("_store.runtime.transaction:begin", _begun_for_nobody),
         also={
             "cancellation.leaks": "it cancels begins",
             "cancellation.transaction": "it cancels begins",
@@ -224,28 +224,30 @@ SABOTEURS = {
         },
     ),
     "transactions.block_committed": Saboteur(
-        core("transactions:BeginTx.__aexit__", _undone_after_block),
+        core("_store.transactions:BeginTx.__aexit__", _undone_after_block),
         also={"transactions.invisible": "it commits in such a block as well"},
     ),
-    "transactions.block_left": Saboteur(core("transactions:BeginTx.__aexit__", _left_is_committed)),
+    "transactions.block_left": Saboteur(
+        core("_store.transactions:BeginTx.__aexit__", _left_is_committed)
+    ),
     "transactions.block_raised": Saboteur(
-        core("transactions:BeginTx.__aexit__", _raised_is_committed)
+        core("_store.transactions:BeginTx.__aexit__", _raised_is_committed)
     ),
     "transactions.call.cancelled": Saboteur(
         primitive("insert_jobs", _half_committed, where="tx"),
         also={"cancellation.transaction": "it cancels at that moment, too"},
     ),
     "transactions.cancelled": Saboteur(
-        core("transactions:Transaction.__aexit__", _cancelled_is_committed)
+        core("_store.transactions:Transaction.__aexit__", _cancelled_is_committed)
     ),
     "transactions.commit.cancelled": Saboteur(
-        core("_runtime.transaction:OpenTx.commit", _commit_gives_up)
+        core("_store.runtime.transaction:OpenTx.commit", _commit_gives_up)
     ),
     "transactions.dropped": Saboteur(
-        core("transactions:_dropped", _lost_is_committed), stateful=True
+        core("_store.transactions:_dropped", _lost_is_committed), stateful=True
     ),
     "transactions.dropped.again": Saboteur(
-        core("transactions:_dropped", _kept_when_many),
+        core("_store.transactions:_dropped", _kept_when_many),
         also={
             "cancellation.leaks": "it drops as many",
             "transactions.begin.cancelled": "it drops as many",
@@ -269,7 +271,7 @@ SABOTEURS = {
         },
     ),
     "transactions.rollback": Saboteur(
-        core("transactions:TxHandle.rollback", _rollback_commits),
+        core("_store.transactions:TxHandle.rollback", _rollback_commits),
         also={
             "transactions.rollback.cancelled": "its rollback commits as well",
             "transactions.spent.rollback": "its rollback commits as well",
@@ -277,12 +279,12 @@ SABOTEURS = {
         stateful=True,
     ),
     "transactions.rollback.cancelled": Saboteur(
-        core("_runtime.transaction:OpenTx.rollback", _undo_gives_up)
+        core("_store.runtime.transaction:OpenTx.rollback", _undo_gives_up)
     ),
     "transactions.spent.commit": Saboteur(goes_on_after("committed"), stateful=True),
     "transactions.spent.rollback": Saboteur(goes_on_after("rolled back"), stateful=True),
     "transactions.transaction.commits": Saboteur(
-        core("transactions:Transaction.__aexit__", _full_is_undone),
+        core("_store.transactions:Transaction.__aexit__", _full_is_undone),
         also={
             "cancellation.leaks": "it commits by such a block",
             "transactions.with_tx.value": "it commits by such a block",
@@ -291,15 +293,15 @@ SABOTEURS = {
         stateful=True,
     ),
     "transactions.transaction.raised": Saboteur(
-        core("transactions:Transaction.__aexit__", _error_is_committed),
+        core("_store.transactions:Transaction.__aexit__", _error_is_committed),
         also={"transactions.with_tx.raised": "it rolls back by such a block"},
         stateful=True,
     ),
     "transactions.with_tx.value": Saboteur(
-        core("store:Store.with_tx", _value_is_lost), stateful=True
+        core("_store.store:Store.with_tx", _value_is_lost), stateful=True
     ),
     "transactions.with_tx.raised": Saboteur(
-        core("store:Store.with_tx", _error_is_wrapped), stateful=True
+        core("_store.store:Store.with_tx", _error_is_wrapped), stateful=True
     ),
     "transactions.writers.bounded": Saboteur(
         core("slot:WriterSlot._expire", lambda real, self, waiter: None)

@@ -3,10 +3,10 @@
 from alkstore_celery import _calls, _operator
 from alkstore_celery._attempts import describe
 from alkstore_core._store.records import Records
+from alkstore_core._worker.reporting import external
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._bulk import Plan
 from alkstore_core.fleet._filter import JobFilter
-from alkstore_core.worker._loop.reporting import external
 
 WORKER = "celery@host:1:12345678"
 

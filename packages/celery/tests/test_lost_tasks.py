@@ -15,8 +15,8 @@ from alkstore_core import DatabaseError
 from alkstore_core._state import celery_messages, frameworks
 from alkstore_core._state.started import started_record, take_lost
 from alkstore_core._store.records import Records
+from alkstore_core._worker.reporting import external
 from alkstore_core.sync import SyncFleet
-from alkstore_core.worker._loop.reporting import external
 
 
 @pytest.mark.parametrize("fate", ["succeeded", "running", "retried"])

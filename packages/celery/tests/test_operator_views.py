@@ -21,11 +21,11 @@ from alkstore_celery import _calls
 from alkstore_core._state import celery_messages, frameworks
 from alkstore_core._state.started import started_record
 from alkstore_core._store.records import Records
+from alkstore_core._worker.reporting import external
 from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview
 from alkstore_core.spi import SearchSession
 from alkstore_core.sync import SyncFleet
-from alkstore_core.worker._loop.reporting import external
 
 Size = enum.IntEnum("Size", ["SMALL"])
 LONG = "x" * 2000 + "end"

@@ -12,7 +12,7 @@ import pytest
 from dict_engine import DictEngine
 
 from alkstore_core import ManualClock, StopToken, Store
-from alkstore_core._process import os_signals
+from alkstore_core._store.process import os_signals
 from alkstore_core.support.lazy import import_postponed
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import Worker

@@ -21,14 +21,14 @@ from django.db.backends.base.creation import BaseDatabaseCreation
 
 from alkstore_core._codec import fields
 from alkstore_core._codec.pydantic_fields import doubtful_classes
+from alkstore_core._tasks.definition.hashes import _is_hashed_by_attrs
+from alkstore_core._tasks.running.context import running_job
+from alkstore_core._workflows.engine.step_calls import dropped_coroutines
+from alkstore_core._workflows.loop_hooks import tracking
 from alkstore_core.django._tenants import JobConnections
 from alkstore_core.django._testing import alias_being_created
 from alkstore_core.support.frames import module_of, waiting_frames
 from alkstore_core.support.shards import check_caller_keeps_context
-from alkstore_core.tasks._definition.hashes import _is_hashed_by_attrs
-from alkstore_core.tasks._running.context import running_job
-from alkstore_core.worker._tasks.workflows.engine.step_calls import dropped_coroutines
-from alkstore_core.worker._tasks.workflows.loop_hooks import tracking
 
 T = TypeVar("T")
 TASKS = "django.tasks" if django.VERSION >= (6,) else "django_tasks"

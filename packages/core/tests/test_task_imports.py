@@ -41,17 +41,17 @@ def test_an_unknown_name_is_an_error():
 @pytest.mark.slow
 def test_listing_or_importing_public_names_loads_no_extra_modules():
     """`alkstore_core` imports some of its public names only on first use. `dir(alkstore_core)`
-    lists them all without importing `alkstore_core.tasks`. In a program that has already imported
+    lists them all without importing `alkstore_core._tasks`. In a program that has already imported
     `App`, `from alkstore_core import *` loads no further module.
     """
     code = """
 import sys
 import alkstore_core
-print(set(alkstore_core.__all__) - set(dir(alkstore_core)), "alkstore_core.tasks" in sys.modules)
+print(set(alkstore_core.__all__) - set(dir(alkstore_core)), "alkstore_core._tasks" in sys.modules)
 from alkstore_core import App
 before = set(sys.modules)
 from alkstore_core import *
-print(set(sys.modules) - before, "alkstore_core.worker._loop" in sys.modules)
+print(set(sys.modules) - before, "alkstore_core._worker" in sys.modules)
 """
     printed = subprocess.check_output([sys.executable, "-c", code], text=True)
     assert printed.splitlines() == ["set() False", "set() False"]

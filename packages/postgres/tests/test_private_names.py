@@ -11,7 +11,7 @@ from server import sqlalchemy_url
 from sqlalchemy import util
 from sqlalchemy.ext.asyncio import create_async_engine
 
-from alkstore_core.worker._tasks import uncommitted
+from alkstore_core._worker import uncommitted
 from alkstore_postgres._connection import default_certificates
 
 

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from alkstore_core import DatabaseError, StopToken
-from alkstore_core._process.timers import Backoff
+from alkstore_core._store.process.timers import Backoff
 from alkstore_core._store.records import Records, channel
 from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.spi import Fired, Topic

@@ -9,8 +9,8 @@ from waiting import until
 
 from alkstore_core import EnqueueOpts, StopToken
 from alkstore_core._store.records import Records
+from alkstore_core._worker.jobs import intake, rotation, standby
 from alkstore_core.worker import App, Worker
-from alkstore_core.worker._loop.jobs import intake, rotation, standby
 from alkstore_postgres import PostgresStore
 from alkstore_postgres._notify.signals import PostgresSignals
 

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 from bounded_wait import soon
 
-from alkstore_core.streams import EventReceiver
+from alkstore_core._store.streams import EventReceiver
 from alkstore_sqlite import SqliteStore
 
 

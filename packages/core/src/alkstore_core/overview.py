@@ -19,7 +19,7 @@ from alkstore_core.support.names import backing_queue, outbox_behind
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.values import LockInfo, QueueStats, Schedule, StreamBounds
 
 

@@ -18,7 +18,7 @@ def test_the_page_follows_a_job_to_its_end(served, visit, monkeypatch):
     """On a phone, the page shows a running job's lines and where it stands. Without a reload, it
     then shows the last line, although nothing else is kept of the job.
     """
-    monkeypatch.setattr("alkstore_core.worker._loop.jobs.log_writer.LONG_S", 0)
+    monkeypatch.setattr("alkstore_core._worker.jobs.log_writer.LONG_S", 0)
     app, may_end, log = App(served.store), asyncio.Event(), logging.getLogger("shop")
 
     @app.task(keep_logs=True)

@@ -17,7 +17,7 @@ import asyncio
 from pathlib import Path
 
 from alkstore_core import App
-from alkstore_core.worker._loop.reporting import reporter
+from alkstore_core._worker.reporting import reporter
 
 reporter.REPORT_S = 0.1
 app, fixed = App(concurrency=20, grace=0), Path("fixed")

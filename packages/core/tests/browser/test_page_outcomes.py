@@ -95,7 +95,7 @@ def test_a_stopped_consumer_is_listed_and_cannot_be_removed(served, visit, tmp_p
     """The page and the command list a worker that has only consumers. While it lives, neither
     removes one that has stopped at an event.
     """
-    monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.REPORT_S", 0.05)
+    monkeypatch.setattr("alkstore_core._worker.reporting.reporter.REPORT_S", 0.05)
     store, orders = served.store, served.store.stream("orders")
     offsets = served.do(orders.publish_many(range(4)))
     cli = partial(CliRunner().invoke, root, env={"ALKSTORE_URL": f"sqlite:///{tmp_path}/app.db"})

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from alkstore_core._process.os_signals import DUPLICATE_S
+from alkstore_core._store.process.os_signals import DUPLICATE_S
 
 HANGING = """
 import asyncio, sys

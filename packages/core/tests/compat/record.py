@@ -86,7 +86,7 @@ def anonymize():
     for name in ("platform.node", "socket.gethostname"):
         mock.patch(name, return_value="host").start()
     # The reason for a hold names lines of the samples.
-    name = "alkstore_core.worker._tasks.workflows.engine.run_state.storable_error"
+    name = "alkstore_core._workflows.engine.run_state.storable_error"
     storable, folder = pkgutil.resolve_name(name), f"{Path(__file__).parent}/"
     mock.patch(name, lambda error: storable(error).replace(folder, "")).start()
     # Logs and workers' reports have stacks.
@@ -210,7 +210,7 @@ def run_flows(kind, name, url):
     sample, writing = map(importlib.import_module, (f"sample_{kind}", f"write_{kind}"))
 
     def stall():
-        handle = "alkstore_core.worker._tasks.workflows.watcher.Watcher._handle"
+        handle = "alkstore_core._workflows.watcher.Watcher._handle"
         mock.patch(handle, side_effect=asyncio.Event().wait).start()
 
     async def work():

@@ -5,8 +5,8 @@ import logging
 import pytest
 
 from alkstore_core import App
+from alkstore_core._worker.jobs import log_writer
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._loop.jobs import log_writer
 
 log = logging.getLogger("kept")
 

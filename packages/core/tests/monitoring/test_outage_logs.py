@@ -8,8 +8,8 @@ from types import SimpleNamespace
 import pytest
 
 from alkstore_core import DatabaseError
-from alkstore_core._process.timers import Retrier
-from alkstore_core._runtime.lifecycle import Runtime
+from alkstore_core._store.process.timers import Retrier
+from alkstore_core._store.runtime.lifecycle import Runtime
 from alkstore_core.extensions import outage_log
 from alkstore_core.support import outages
 from alkstore_core.support.logs import event

@@ -14,7 +14,10 @@ from alkstore_core import QueueOpts
 from alkstore_core.worker import Consumer, Fail, OutboxWorker, Retry, Worker
 
 PACKAGE = Path(inspect.getfile(alkstore_core)).parent
-LAYERS = ("_app", "worker", "tasks", "_state", "_attempts", "_process", "support")
+LAYERS = (
+    *("_app", "_execution", "_workflows", "_consumers", "_worker", "_tasks"),
+    *("_state", "_attempts", "_store/process", "support"),
+)
 
 
 def told(caplog, name):
@@ -215,6 +218,7 @@ def test_every_log_call_passes_an_event_name():
         f"{path.relative_to(PACKAGE)}:{node.lineno}": {keyword.arg for keyword in node.keywords}
         for layer in LAYERS
         for path in (PACKAGE / layer).rglob("*.py")
+        if "supervisor" not in path.parts
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
         if isinstance(node, ast.Call)
         and ast.unparse(node.func).startswith("_log.")

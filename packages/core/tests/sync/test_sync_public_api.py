@@ -6,14 +6,14 @@ import re
 import pytest
 
 from alkstore_core import sync
-from alkstore_core.jobs import JobHandle
-from alkstore_core.locks import Lock
-from alkstore_core.outboxes import Outbox
-from alkstore_core.queues import JobSource, Queue
-from alkstore_core.store import Store
-from alkstore_core.streams import EventReceiver, StreamHandle
-from alkstore_core.transactions import TxHandle
-from alkstore_core.wakes import WakeReceiver
+from alkstore_core._store.jobs import JobHandle
+from alkstore_core._store.locks import Lock
+from alkstore_core._store.outboxes import Outbox
+from alkstore_core._store.queues import JobSource, Queue
+from alkstore_core._store.store import Store
+from alkstore_core._store.streams import EventReceiver, StreamHandle
+from alkstore_core._store.transactions import TxHandle
+from alkstore_core._store.wakes import WakeReceiver
 
 PAIRS = {
     Store: sync.SyncStore,

@@ -1,6 +1,6 @@
 """What the source of an unusual wrapper is taken to show."""
 
-from alkstore_core.tasks._definition.forwarding import read
+from alkstore_core._tasks.definition.forwarding import read
 
 
 def test_a_tuple_that_is_not_passed_on_prepends_nothing():

@@ -13,7 +13,7 @@ import pytest
 from consoles import ALKSTORE, TIMEOUT
 
 from alkstore_core import App
-from alkstore_core._process.os_signals import DUPLICATE_S
+from alkstore_core._store.process.os_signals import DUPLICATE_S
 
 WORKER = (*ALKSTORE, "worker", "shop:app")
 

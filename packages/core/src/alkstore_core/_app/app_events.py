@@ -7,12 +7,12 @@ import contextlib
 from collections import deque
 from typing import TYPE_CHECKING, Self, final
 
+from alkstore_core._tasks.stores.stores import call
 from alkstore_core.errors import Closed
-from alkstore_core.tasks._stores.stores import call
 
 if TYPE_CHECKING:
-    from alkstore_core.store import Store
-    from alkstore_core.streams import EventReceiver
+    from alkstore_core._store.store import Store
+    from alkstore_core._store.streams import EventReceiver
     from alkstore_core.values import StreamEvent
 
 

@@ -9,7 +9,7 @@ import os
 import time
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from alkstore_core._process.timers import Retrier
+from alkstore_core._store.process.timers import Retrier
 from alkstore_core.support.availability import unavailability
 from alkstore_core.support.durations import duration_problem, to_seconds
 from alkstore_core.support.logs import event
@@ -21,8 +21,8 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
     from datetime import timedelta
 
+    from alkstore_core._store.store import Store
     from alkstore_core.errors import DatabaseError
-    from alkstore_core.store import Store
 
 T = TypeVar("T")
 

@@ -9,26 +9,26 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_core._app.database_wait import close_soon
 from alkstore_core._app.selection import name_list
-from alkstore_core._process.shutdown import cancelled_at
-from alkstore_core._process.timers import Retrier
+from alkstore_core._store.process.shutdown import cancelled_at
+from alkstore_core._store.process.timers import Retrier
+from alkstore_core._store.registry import open_store
+from alkstore_core._tasks.stores.stores import is_local
+from alkstore_core._worker.jobs.loop import Loop
+from alkstore_core._worker.jobs.pool import Pool
+from alkstore_core._worker.runner import Runner
+from alkstore_core._worker.service import run_together
 from alkstore_core.errors import DatabaseError, InvalidArgument
-from alkstore_core.registry import open_store
 from alkstore_core.stop import StopToken
 from alkstore_core.support.availability import unavailability
 from alkstore_core.support.logs import enable_loggers, event
 from alkstore_core.support.outages import OutageLog, Outages, outages_of
 from alkstore_core.support.shards import MAIN, in_shard
-from alkstore_core.tasks._stores.stores import is_local
-from alkstore_core.worker._loop.jobs.loop import Loop
-from alkstore_core.worker._loop.jobs.pool import Pool
-from alkstore_core.worker._loop.runner import Runner
-from alkstore_core.worker._loop.service import run_together
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
 
-    from alkstore_core.store import Store
-    from alkstore_core.tasks._stores.stores import StoreSource
+    from alkstore_core._store.store import Store
+    from alkstore_core._tasks.stores.stores import StoreSource
 
 _log = logging.getLogger("alkstore_core.worker")
 

@@ -10,10 +10,16 @@ from contextvars import ContextVar
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._policy.error_text import storable_error
-from alkstore_core.support.frames import LIBRARIES, module_of, running_frames, waiting_frames
+from alkstore_core.support.frames import (
+    LIBRARIES,
+    WORKER_PACKAGES,
+    module_of,
+    running_frames,
+    waiting_frames,
+)
 from alkstore_core.support.logs import is_own
 from alkstore_core.support.native_threads import is_patched
+from alkstore_core.support.policy.error_text import storable_error
 
 if TYPE_CHECKING:
     import asyncio
@@ -26,7 +32,7 @@ MAX_FRAMES: Final = 30
 MAX_SAMPLED: Final = 200
 """How many of a job's threads and coroutines are examined, since it may have thousands."""
 
-_STARTERS: Final = {"asyncio.events", "alkstore_core.worker._loop.threads"}
+_STARTERS: Final = {"asyncio.events", "alkstore_core._worker.threads"}
 """The modules that call a job's code. The frames outside theirs are the worker's."""
 
 Stack = tuple[tuple[str, int, str, bool], ...]
@@ -105,4 +111,4 @@ def _row(frame: FrameType, package: str) -> tuple[str, int, str, bool]:
 def _is_delegating(frames: list[FrameType]) -> bool:
     """Return whether a caller waits in the worker's code, as for a thread or for its branches."""
     modules = (each for each in map(module_of, frames) if not each.startswith("asyncio."))
-    return next(modules, "").startswith("alkstore_core.worker.")
+    return next(modules, "").startswith(WORKER_PACKAGES)

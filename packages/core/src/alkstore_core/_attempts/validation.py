@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 
+from alkstore_core._store.outboxes import Outbox
+from alkstore_core._store.queues import JobSource
+from alkstore_core._store.streams import StreamHandle
 from alkstore_core.errors import InvalidName, ReservedName
 from alkstore_core.integers import I64_MAX
-from alkstore_core.outboxes import Outbox
-from alkstore_core.queues import JobSource
-from alkstore_core.streams import StreamHandle
 from alkstore_core.support.durations import (
     duration_problem,
     to_seconds,
@@ -21,7 +21,7 @@ from alkstore_core.support.quoting import quoted
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 T = TypeVar("T")
 

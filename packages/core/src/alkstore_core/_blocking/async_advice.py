@@ -16,7 +16,7 @@ from alkstore_core.support.logs import event
 from alkstore_core.support.native_threads import runs_here
 
 if TYPE_CHECKING:
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 _VARIABLES: Final = {
     "Task": "task",

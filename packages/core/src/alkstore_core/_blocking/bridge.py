@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 from alkstore_core._blocking.async_advice import warn_if_on_loop
 from alkstore_core._blocking.calls import Call
 from alkstore_core._blocking.portal import Portal, attach, detach, exclusively
-from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._store.plain_jobs import encode_job
+from alkstore_core._store.runtime.lifecycle import quietly
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.support.capabilities import writes_directly
 from alkstore_core.support.native_threads import is_patched
@@ -20,9 +20,9 @@ from alkstore_core.support.native_threads import is_patched
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from alkstore_core._runtime.lifecycle import Runtime
-    from alkstore_core.queues import Queue
-    from alkstore_core.store import Store
+    from alkstore_core._store.queues import Queue
+    from alkstore_core._store.runtime.lifecycle import Runtime
+    from alkstore_core._store.store import Store
     from alkstore_core.support.capabilities import DirectWriter
     from alkstore_core.values import EnqueueOpts
 

@@ -8,7 +8,7 @@ import logging
 from collections import Counter
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core._store.runtime.lifecycle import quietly
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.support.native_threads import native, new_event_loop, start_native_thread
 from alkstore_core.support.platforms import register_at_fork
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from alkstore_core._blocking.calls import Call
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 T = TypeVar("T")
 

@@ -40,11 +40,11 @@ from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
     from alkstore_core._state.frameworks import Framework
+    from alkstore_core._store.queues import JobSource
     from alkstore_core._store.records import Records
-    from alkstore_core.queues import JobSource
+    from alkstore_core._store.store import Store
+    from alkstore_core._store.transactions import TxHandle
     from alkstore_core.spi import Session
-    from alkstore_core.store import Store
-    from alkstore_core.transactions import TxHandle
     from alkstore_core.values import Job, QueueStats
 
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._state import keys
+from alkstore_core._store.job_records.ids import inbox_of
 from alkstore_core.headers import is_ref
 from alkstore_core.support.names import is_queue_of
 from alkstore_core.support.stored_names import INBOX_PREFIX, ORIGIN_HEADER, SUCCESSOR_PART

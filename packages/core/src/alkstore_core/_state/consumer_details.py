@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._state.consumers import Pause, Report
     from alkstore_core._store.records import Records
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.values import LockInfo, StreamBounds
 
 ConsumerState = Literal["running", "failing", "stopped", "paused", "offline", "unknown"]

@@ -11,7 +11,7 @@ from alkstore_core.support.stored_names import CRASH_LOOP_KEY
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 LOOP_S: Final = 120
 """A crash loop goes on while a process dies within this time of the one that it has replaced."""

@@ -10,8 +10,8 @@ import json
 import math
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records.late_cancels import death_marker, find_late_cancels
 from alkstore_core._state import keys
+from alkstore_core._store.job_records.late_cancels import death_marker, find_late_cancels
 from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.support.stored_names import DEATH_HORIZON_PREFIX, DEATH_PREFIX
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records.ids import digest as digest  # noqa: PLC0414 - used through this module
-from alkstore_core._job_records.outcomes import STATUS_TTL as STATUS_TTL  # noqa: PLC0414
-from alkstore_core._job_records.outcomes import result_channel as result_channel  # noqa: PLC0414
+from alkstore_core._store.job_records.ids import digest as digest  # noqa: PLC0414 - used through this module
+from alkstore_core._store.job_records.outcomes import STATUS_TTL as STATUS_TTL  # noqa: PLC0414
+from alkstore_core._store.job_records.outcomes import result_channel as result_channel  # noqa: PLC0414
 from alkstore_core._store.records import channel, record, segment
 from alkstore_core.support.stored_names import (
     BEGUN_PREFIX,

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 import attrs
 
-from alkstore_core._job_records.run_outcomes import job_keys
+from alkstore_core._store.job_records.run_outcomes import job_keys
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.support.stored_names import LAST_RUN_PREFIX
 

@@ -21,7 +21,6 @@ import re
 import sys
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._process.timers import Alarm, Retrier
 from alkstore_core._state.limit_usage import (
     UNCONFIRMED_S,
     Starts,
@@ -29,6 +28,7 @@ from alkstore_core._state.limit_usage import (
     current_usage,
     stored_usage,
 )
+from alkstore_core._store.process.timers import Alarm, Retrier
 from alkstore_core._store.records import new_id, record, segment
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.durations import duration_problem, parse_duration

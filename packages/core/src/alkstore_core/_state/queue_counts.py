@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._job_records import layout
 from alkstore_core._state.frameworks import envelope
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records
 from alkstore_core.support.names import outbox_behind
 

@@ -11,7 +11,7 @@ from urllib.parse import unquote
 
 from attrs import evolve
 
-from alkstore_core._job_records.finished import as_job
+from alkstore_core._store.job_records.finished import as_job
 from alkstore_core._store.records import PAGE, OptionalRecords, segment
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.stored_names import RAISED_PREFIX, RECENTLY_RAISED_PREFIX
@@ -20,8 +20,8 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Sequence
 
+    from alkstore_core._store.store import Store
     from alkstore_core.spi import FinishedJob, Session
-    from alkstore_core.store import Store
     from alkstore_core.values import Job
 
 RECENT_S: Final = 900

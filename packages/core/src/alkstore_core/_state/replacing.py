@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import evolve
 
-from alkstore_core._job_records import layout
 from alkstore_core._state import keys
 from alkstore_core._state.unique import held_by, take_keys
 from alkstore_core._state.waits import waiter_keys, waiter_prefix
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import ref_of
 from alkstore_core.headers import encode_ref
 from alkstore_core.spi import FollowUp, Topic

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._job_records import layout
 from alkstore_core._state import keys
 from alkstore_core._state.celery_messages import promote_message
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import record, ref_of
 from alkstore_core.spi import Topic
 from alkstore_core.support.stored_names import RUN_NOW_PART

@@ -25,8 +25,8 @@ from alkstore_core.values import QueueStats
 if TYPE_CHECKING:
     from collections.abc import Collection, Container, Iterable
 
-    from alkstore_core.queues import JobSource
-    from alkstore_core.store import Store
+    from alkstore_core._store.queues import JobSource
+    from alkstore_core._store.store import Store
     from alkstore_core.values import Job
 
 _COUNTS: Final = ("ready", "delayed", "processing", "lapsed", "expired", "dead")

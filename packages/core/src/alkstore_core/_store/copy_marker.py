@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import asdict, evolve, frozen
 
-from alkstore_core._runtime.transaction import atomically
+from alkstore_core._store.runtime.transaction import atomically
 from alkstore_core.errors import CodecError, CopyRefused
 from alkstore_core.integers import I64_MAX
 from alkstore_core.payload import structure
@@ -17,7 +17,7 @@ from alkstore_core.support.names import RESERVED_PREFIX
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.runtime.lifecycle import Runtime
     from alkstore_core.spi import Session
 
 MARKER_NAME: Final = RESERVED_PREFIX + "copy"

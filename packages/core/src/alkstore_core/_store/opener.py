@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from concurrent.futures import Future
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 _CHECK_S: Final = 0.05
 

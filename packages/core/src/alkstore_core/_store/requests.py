@@ -8,22 +8,22 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from alkstore_core._policy.interval import parse_every
-from alkstore_core._policy.options import OUTBOX, PLAIN
 from alkstore_core._store.plain_jobs import Batch, encode_job
+from alkstore_core._store.queues import Queue, unwrapped
 from alkstore_core.errors import PayloadTooLarge
 from alkstore_core.headers import encode_headers, with_unset
 from alkstore_core.integers import check_i64
 from alkstore_core.payload import encode_message, encode_messages, encode_payload
-from alkstore_core.queues import Queue, unwrapped
 from alkstore_core.spi import Entry, ScheduleEntry, Topic
 from alkstore_core.support.names import backing_queue, check_label, check_name
+from alkstore_core.support.policy.interval import parse_every
+from alkstore_core.support.policy.options import OUTBOX, PLAIN
 from alkstore_core.values import ScheduleOpts
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
-    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.runtime.lifecycle import Runtime
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.values import EnqueueOpts
 

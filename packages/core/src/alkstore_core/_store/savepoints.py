@@ -10,7 +10,7 @@ import weakref
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core._store.runtime.lifecycle import quietly
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable

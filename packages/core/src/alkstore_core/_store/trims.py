@@ -13,7 +13,7 @@ import json
 import logging
 from typing import TYPE_CHECKING, Any, Final, cast
 
-from alkstore_core._job_records.ids import digest, new_id
+from alkstore_core._store.job_records.ids import digest, new_id
 from alkstore_core.errors import DatabaseError, NotSupported
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.capabilities import ChecksPrivileges
@@ -23,7 +23,7 @@ from alkstore_core.support.stored_names import MISSED_PREFIX, TRIMMED_PREFIX
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.runtime.lifecycle import Runtime
     from alkstore_core.spi import Session
     from alkstore_core.values import StreamEvent
 

@@ -14,9 +14,9 @@ import click
 
 from alkstore_core import JobSource, Store, open_store
 from alkstore_core._state.selection import Selection, select
+from alkstore_core._store.registry import NEEDS_URL
 from alkstore_core.cli._errors import NoDatabase
 from alkstore_core.cli._task_names import full_name, mention_full_name
-from alkstore_core.registry import NEEDS_URL
 from alkstore_core.support.capabilities import ProbesServer
 from alkstore_core.support.platforms import sqlite_uri
 from alkstore_core.support.urls import SecretUrl, is_connection_string, public_parts, shown_url

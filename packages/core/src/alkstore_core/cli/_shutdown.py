@@ -7,7 +7,7 @@ import contextlib
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core import StopToken
-from alkstore_core._process.os_signals import StopRequests, on_signals
+from alkstore_core._store.process.os_signals import StopRequests, on_signals
 from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:

@@ -11,11 +11,11 @@ import logging
 import sys
 from typing import TYPE_CHECKING
 
+from alkstore_core._tasks.running.log_fields import JobLogFilter, job_log_fields
 from alkstore_core.cli._errors import NotWritten
 from alkstore_core.cli._log_stream import LogStream, unblocked
 from alkstore_core.cli._render.escaping import EscapingFormatter
 from alkstore_core.support.logs import enable_loggers, handlers_of, is_own
-from alkstore_core.tasks._running.log_fields import JobLogFilter, job_log_fields
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Iterable

@@ -7,8 +7,8 @@ import uuid
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, cast
 
-from alkstore_core._runtime.transaction import begin
 from alkstore_core._store.copy_marker import MARKER_NAME, read_marker
+from alkstore_core._store.runtime.transaction import begin
 from alkstore_core.copying._finished_jobs import has_finished
 from alkstore_core.copying._keyed_records import has_records
 from alkstore_core.errors import CopyRefused, DatabaseError
@@ -16,7 +16,7 @@ from alkstore_core.support.capabilities import ChecksPrivileges
 from alkstore_core.support.names import SCHEDULER_LOCK
 
 if TYPE_CHECKING:
-    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.runtime.lifecycle import Runtime
     from alkstore_core.spi import RecordKind, Session
 
 KINDS: Final[tuple[RecordKind, ...]] = ("jobs", "dead_jobs", "events", "consumers", "schedules")

@@ -19,11 +19,11 @@ from alkstore_core.spi import Record
 from alkstore_core.support.failed_writes import commits_in_steps
 
 if TYPE_CHECKING:
-    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.runtime.lifecycle import Runtime
+    from alkstore_core._store.store import Store
     from alkstore_core.copying._reader import Census, Named
     from alkstore_core.copying._report import MapTo, Numbered, OnProgress
     from alkstore_core.spi import RecordKind, Session
-    from alkstore_core.store import Store
 
 BATCH: Final = 1000
 """Rows per transaction. Larger batches need fewer commits, but hold the write lock longer."""

@@ -17,8 +17,8 @@ from alkstore_core.errors import CopyRefused
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
 
-    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core._store.copy_marker import TargetWriter
+    from alkstore_core._store.runtime.lifecycle import Runtime
     from alkstore_core.spi import FinishedJob, Session
 
 

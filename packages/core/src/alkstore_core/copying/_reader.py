@@ -15,7 +15,7 @@ from alkstore_core.errors import DatabaseError
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.runtime.lifecycle import Runtime
     from alkstore_core.copying._report import Numbered, OnProgress
     from alkstore_core.spi import Record, RecordKind, Scalar
 

@@ -10,7 +10,7 @@ from attrs import frozen
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.runtime.lifecycle import Runtime
     from alkstore_core.spi import RecordKind
 
 Numbered = Literal["jobs", "dead_jobs", "events"]

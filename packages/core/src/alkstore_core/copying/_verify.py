@@ -11,7 +11,7 @@ from alkstore_core.copying._report import Moved, Stage
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.runtime.lifecycle import Runtime
     from alkstore_core.copying._reader import Census, Named
     from alkstore_core.copying._report import MapTo, Numbered, OnProgress
     from alkstore_core.spi import Record

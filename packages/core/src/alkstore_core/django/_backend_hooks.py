@@ -17,6 +17,9 @@ from typing import TYPE_CHECKING, Any, Final, cast
 
 from django.utils.log import AdminEmailHandler
 
+from alkstore_core._tasks.definition.hooks import Hooks
+from alkstore_core._tasks.enqueuing.on_enqueue import hooked_headers
+from alkstore_core._tasks.running.around import call_plain
 from alkstore_core.django._app import project_app
 from alkstore_core.django._results import find_task
 from alkstore_core.django._tasks_api import PACKAGE
@@ -24,9 +27,6 @@ from alkstore_core.errors import CodecError
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.context_variables import set_to
 from alkstore_core.support.logs import LOOP_LOGGER, handlers_of
-from alkstore_core.tasks._definition.hooks import Hooks
-from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
-from alkstore_core.tasks._running.around import call_plain
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator

@@ -12,10 +12,12 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core._attempts.decision import describe, ending_of
 from alkstore_core._attempts.groups import decisive
 from alkstore_core._attempts.stacks import watch_coroutine
-from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
 from alkstore_core._store.fencing import fenced
 from alkstore_core._store.joined import JoinedStore
+from alkstore_core._tasks.running.once import stopping_after_loss
+from alkstore_core._tasks.running.undecodable import undecodable
+from alkstore_core._tasks.stores.stores import call_sync
 from alkstore_core.django._backend_hooks import call_around, logging_death_once
 from alkstore_core.django._connections import in_worker
 from alkstore_core.django._results import (
@@ -28,16 +30,14 @@ from alkstore_core.django._results import (
 )
 from alkstore_core.django._tasks_api import InvalidTask, TaskContext, task_finished, task_started
 from alkstore_core.errors import CodecError, DatabaseError
-from alkstore_core.tasks._running.once import stopping_after_loss
-from alkstore_core.tasks._running.undecodable import undecodable
-from alkstore_core.tasks._stores.stores import call_sync
+from alkstore_core.support.policy.error_text import storable_error
 from alkstore_core.worker import Fail, Outcome, Retry, Snooze, current_job
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from alkstore_core._store.basis import Basis
-    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core._tasks.running.job_context import JobContext
 
 _RETRY_PAUSES_S = (0.1, 1, 2, 4, 8)
 

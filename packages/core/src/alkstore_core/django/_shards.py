@@ -10,6 +10,7 @@ from asgiref.sync import sync_to_async
 from django.db import connections
 
 from alkstore_core._store.handles import is_joined
+from alkstore_core._tasks.stores.directory import Shards
 from alkstore_core.django._settings import is_testing, job_aliases, setting
 from alkstore_core.django._stores import alias_of
 from alkstore_core.django._testing import alias_being_created, is_forbidden
@@ -17,13 +18,12 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.context_variables import set_to
 from alkstore_core.support.private_names import is_in_atomic
 from alkstore_core.support.shards import DEFAULT, active_shard, in_shard
-from alkstore_core.tasks._stores.directory import Shards
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Sequence
 
+    from alkstore_core._tasks.stores.stores import StoreSource
     from alkstore_core.django._stores import DjangoSource
-    from alkstore_core.tasks._stores.stores import StoreSource
 
 _is_chosen: Final = ContextVar("alkstore_django_shard_chosen", default=False)
 

@@ -24,7 +24,7 @@ from django.db.backends.signals import connection_created
 from django.db.models import Model
 
 from alkstore_core._attempts.deliberate import imposed_failure
-from alkstore_core._job_records.ids import digest
+from alkstore_core._store.job_records.ids import digest
 from alkstore_core._store.joined import loop_is_running
 from alkstore_core.django._settings import tenant_attributes
 from alkstore_core.support.native_threads import JOB_THREAD

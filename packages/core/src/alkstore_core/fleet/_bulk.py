@@ -7,8 +7,6 @@ from typing import TYPE_CHECKING, Final, Self
 
 from attrs import define, evolve, field, frozen
 
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.celery_messages import (
     actual_job,
     redrive_message,
@@ -17,6 +15,8 @@ from alkstore_core._state.celery_messages import (
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.status import TASK_STATES, read_status
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.finished import as_job
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._actions.cancelling import BatchResult, cancel_job, cancel_waiting

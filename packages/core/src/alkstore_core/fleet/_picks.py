@@ -15,8 +15,8 @@ from alkstore_core.support.quoting import quoted
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Iterable
 
+    from alkstore_core._store.store import Store
     from alkstore_core.spi import FinishedJob
-    from alkstore_core.store import Store
     from alkstore_core.values import Job
 
 

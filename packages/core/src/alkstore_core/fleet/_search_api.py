@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING, Any, Final, Unpack
 
 from attrs import evolve, fields_dict
 
-from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.celery_messages import dead_job
 from alkstore_core._state.statistics.failures import attempt_key
+from alkstore_core._store.job_records.finished import as_job
 from alkstore_core._store.records import OptionalRecords, ref_of
+from alkstore_core._tasks.stores.directory import shard_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._actions.deleting import messages_note
@@ -30,15 +31,14 @@ from alkstore_core.integers import check_i64
 from alkstore_core.support.logs import event
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.shards import public_id, split_id
-from alkstore_core.tasks._stores.directory import shard_of
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from alkstore_core._store.queues import JobSource
     from alkstore_core.fleet._filter import Filters
     from alkstore_core.fleet._summaries import JobSummary
-    from alkstore_core.queues import JobSource
 
 MAX_RESULTS: Final = 10_000
 

@@ -15,7 +15,7 @@ from alkstore_core.support.names import split_task_queue, task_queue
 if TYPE_CHECKING:
     from collections.abc import Collection
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 
 async def full_names(store: Store, name: str, more_tasks: Collection[str] = ()) -> list[str]:

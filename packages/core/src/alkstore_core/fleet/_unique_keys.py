@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING
 
-from alkstore_core._job_records.finished import as_job
 from alkstore_core._state import keys
+from alkstore_core._store.job_records.finished import as_job
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._picks import Pick

@@ -14,6 +14,7 @@ from opentelemetry.trace import Link, SpanKind, Status, StatusCode
 from alkstore_core._attempts.exceptions import Snooze
 from alkstore_core._attempts.groups import decisive
 from alkstore_core._attempts.outcomes import Outcome, attempt_under_way, ending
+from alkstore_core._tasks.running.context import running_job
 from alkstore_core.otel._attributes import (
     ATTEMPT,
     BUCKETS,
@@ -32,14 +33,13 @@ from alkstore_core.otel._error_guard import Guard, error_text
 from alkstore_core.otel._propagation import carrier_of, creation_context, extracted
 from alkstore_core.support.shards import active_shard
 from alkstore_core.support.stored_names import TRACE_PART
-from alkstore_core.tasks._running.context import running_job
 
 if TYPE_CHECKING:
     from opentelemetry.metrics import MeterProvider
     from opentelemetry.trace import Span, TracerProvider
 
     from alkstore_core._attempts.handler_types import CallNext, Middleware
-    from alkstore_core.jobs import JobHandle
+    from alkstore_core._store.jobs import JobHandle
     from alkstore_core.values import StreamEvent
 
 _FAILED = frozenset({Outcome.RETRIED, Outcome.DEAD})

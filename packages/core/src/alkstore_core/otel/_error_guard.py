@@ -7,7 +7,7 @@ from typing import Final
 
 from alkstore_core._attempts.exceptions import Fail, Retry
 from alkstore_core._attempts.groups import decisive
-from alkstore_core._policy.error_text import storable_error
+from alkstore_core.support.policy.error_text import storable_error
 
 _log: Final = logging.getLogger("alkstore_core.otel")
 

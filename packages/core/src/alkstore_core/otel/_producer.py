@@ -12,6 +12,7 @@ from opentelemetry import context as contexts
 from opentelemetry import metrics, trace
 from opentelemetry.trace import Link, SpanKind, Status, StatusCode
 
+from alkstore_core._store.store import Store
 from alkstore_core.headers import decode_headers
 from alkstore_core.otel._attributes import (
     BUCKETS,
@@ -28,7 +29,6 @@ from alkstore_core.otel._attributes import (
 from alkstore_core.otel._error_guard import Guard, error_text
 from alkstore_core.otel._propagation import carrier_of, creation_context, with_trace_headers
 from alkstore_core.spi import OPTIONAL_GROUPS, FollowUp, Session
-from alkstore_core.store import Store
 from alkstore_core.sync._store import SyncStore
 from alkstore_core.worker import App
 

@@ -13,7 +13,7 @@ from alkstore_core.prometheus._reading import read_families
 from alkstore_core.prometheus._scrape import LIMIT, Scraper, render, up, with_shard
 
 if TYPE_CHECKING:
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 Message: TypeAlias = MutableMapping[str, Any]
 Receive: TypeAlias = Callable[[], Awaitable[Message]]

@@ -10,16 +10,16 @@ from typing import TYPE_CHECKING, Final
 from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 from prometheus_client.core import GaugeMetricFamily, Metric
 
-from alkstore_core._runtime.singleflight import SingleFlight
+from alkstore_core._store.runtime.singleflight import SingleFlight
+from alkstore_core._tasks.stores.stores import call
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.prometheus._reading import read_families
-from alkstore_core.tasks._stores.stores import call
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Mapping
     from typing import Any
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
     Openers = Mapping[str | None, Callable[[], Coroutine[Any, Any, Store]]]
     """For each shard, a function that returns its open store. `None` is the main store."""

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from prometheus_client.metrics_core import Metric
 
     from alkstore_core._attempts.handler_types import CallNext
-    from alkstore_core.jobs import JobHandle
+    from alkstore_core._store.jobs import JobHandle
     from alkstore_core.values import StreamEvent
 
 BUCKETS: Final = (0.005, 0.025, 0.1, 0.5, 1.0, 5.0, 15.0, 60.0, 300.0, 900.0)

@@ -25,6 +25,11 @@ _gc_lock: Final = native("RLock")()
 
 _reported: Final[set[tuple[str, ...]]] = set()
 
+WORKER_PACKAGES: Final = tuple(
+    f"alkstore_core.{name}." for name in ("_consumers", "_execution", "_worker", "_workflows")
+)
+"""The prefixes of the modules that only a worker runs."""
+
 
 def module_of(frame: FrameType) -> str:
     """Return the name of the module whose code a frame runs."""

@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._store.joined import JoinedStore
+from alkstore_core._tasks.stores.stores import block_on_store
 from alkstore_core.sync._on_demand import OnDemandStore
 from alkstore_core.sync._store import SyncStore
-from alkstore_core.tasks._stores.stores import block_on_store
 
 if TYPE_CHECKING:
     from alkstore_core._blocking.calls import Call
     from alkstore_core._store.opener import Opener
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 T = TypeVar("T")
 

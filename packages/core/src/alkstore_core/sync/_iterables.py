@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, overload
 from alkstore_core.sync._jobs import SyncJobHandle
 
 if TYPE_CHECKING:
-    from alkstore_core.jobs import JobHandle
+    from alkstore_core._store.jobs import JobHandle
 
 T = TypeVar("T")
 

@@ -8,7 +8,7 @@ if TYPE_CHECKING:
     from datetime import timedelta
 
     from alkstore_core._blocking.bridge import Bridge
-    from alkstore_core.jobs import JobHandle
+    from alkstore_core._store.jobs import JobHandle
     from alkstore_core.values import Job
 
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import functools
 from typing import TYPE_CHECKING, Self, final
 
-from alkstore_core.locks import LockHandle
+from alkstore_core._store.locks import LockHandle
 
 if TYPE_CHECKING:
     from datetime import timedelta
     from types import TracebackType
 
     from alkstore_core._blocking.bridge import Bridge
-    from alkstore_core.locks import Lock
+    from alkstore_core._store.locks import Lock
 
 
 @final

@@ -9,7 +9,7 @@ from alkstore_core._store.opener import Opener
 from alkstore_core.sync._store import SyncStore
 
 if TYPE_CHECKING:
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 
 class OnDemandStore(SyncStore[Any]):

@@ -6,14 +6,14 @@ import contextlib
 import inspect
 from typing import TYPE_CHECKING, Any, Protocol, final
 
+from alkstore_core._store.outboxes import log_failed_delivery
 from alkstore_core.errors import DatabaseError
-from alkstore_core.outboxes import log_failed_delivery
 from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.sync._queues import SyncJobSource
 
 if TYPE_CHECKING:
     from alkstore_core._blocking.bridge import Bridge
-    from alkstore_core.outboxes import Outbox
+    from alkstore_core._store.outboxes import Outbox
     from alkstore_core.sync._jobs import SyncJobHandle
     from alkstore_core.values import EnqueueOpts
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, final
 
-from alkstore_core.queues import Queue  # noqa: TC001 - so the reference knows whose it is
+from alkstore_core._store.queues import Queue  # noqa: TC001 - so the reference knows whose it is
 from alkstore_core.sync._iterables import collected, wrapped_handles
 from alkstore_core.sync._jobs import SyncJobHandle
 from alkstore_core.sync._receivers import attached_wakes
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from datetime import datetime, timedelta
 
     from alkstore_core._blocking.bridge import Bridge
-    from alkstore_core.queues import JobSource
+    from alkstore_core._store.queues import JobSource
     from alkstore_core.stop import StopToken
     from alkstore_core.sync._receivers import SyncWakeReceiver
     from alkstore_core.values import EnqueueOpts, Job, JobState, QueueStats

@@ -20,9 +20,9 @@ if TYPE_CHECKING:
     from typing import Any
 
     from alkstore_core._blocking.bridge import Bridge
+    from alkstore_core._store.streams import EventReceiver, StreamHandle
+    from alkstore_core._store.wakes import WakeReceiver
     from alkstore_core.completion import Attaching
-    from alkstore_core.streams import EventReceiver, StreamHandle
-    from alkstore_core.wakes import WakeReceiver
 
 T = TypeVar("T")
 

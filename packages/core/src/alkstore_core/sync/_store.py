@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, Self, TypeV
 from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._blocking.portal import is_on_portal
 from alkstore_core._store.opener import Opener
-from alkstore_core.store import Store
+from alkstore_core._store.store import Store
+from alkstore_core._store.transactions import TxHandle
 from alkstore_core.sync._locks import SyncLock
 from alkstore_core.sync._outboxes import SyncOutbox
 from alkstore_core.sync._queues import SyncQueue
@@ -15,20 +16,19 @@ from alkstore_core.sync._receivers import attached_wakes
 from alkstore_core.sync._streams import SyncStreamHandle
 from alkstore_core.sync._transactions import SyncTransaction, SyncTxHandle
 from alkstore_core.sync._workers import run_until_stopped
-from alkstore_core.transactions import TxHandle
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
     from datetime import timedelta
     from types import TracebackType
 
-    from alkstore_core.locks import Lock
+    from alkstore_core._store.locks import Lock
+    from alkstore_core._store.transactions import BeginTx, Transaction
+    from alkstore_core._worker.runner import Runner
     from alkstore_core.stop import StopToken
     from alkstore_core.sync._receivers import SyncWakeReceiver
     from alkstore_core.sync._workers import Application
-    from alkstore_core.transactions import BeginTx, Transaction
     from alkstore_core.values import Finding, LockInfo, QueueOpts, Schedule, ScheduleOpts
-    from alkstore_core.worker._loop.runner import Runner
 
 P = ParamSpec("P")
 T = TypeVar("T")

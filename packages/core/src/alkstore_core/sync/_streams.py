@@ -11,8 +11,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from alkstore_core._blocking.bridge import Bridge
+    from alkstore_core._store.streams import StreamHandle
     from alkstore_core.stop import StopToken
-    from alkstore_core.streams import StreamHandle
     from alkstore_core.sync._receivers import SyncEventReceiver
     from alkstore_core.values import ConsumerPosition, StreamBounds, StreamEvent
 

@@ -5,20 +5,20 @@ from __future__ import annotations
 import functools
 from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
 
-from alkstore_core._runtime.transaction import ended_error
 from alkstore_core._store.handles import BlockingTx
+from alkstore_core._store.queues import unwrapped
+from alkstore_core._store.runtime.transaction import ended_error
+from alkstore_core._store.transactions import TxHandle, roll_back
 from alkstore_core.errors import DatabaseError
-from alkstore_core.queues import unwrapped
 from alkstore_core.sync._iterables import collected
-from alkstore_core.transactions import TxHandle, roll_back
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
     from types import TracebackType
 
     from alkstore_core._blocking.bridge import Bridge
+    from alkstore_core._store.transactions import Transaction
     from alkstore_core.sync._queues import SyncQueue
-    from alkstore_core.transactions import Transaction
     from alkstore_core.values import EnqueueOpts, Job, StreamEvent
 
 T = TypeVar("T")

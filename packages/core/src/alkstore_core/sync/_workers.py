@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 from typing import TYPE_CHECKING, Protocol, runtime_checkable
 
-from alkstore_core._process.shutdown import Shutdown, cancelled_at
+from alkstore_core._store.process.shutdown import Shutdown, cancelled_at
 from alkstore_core.stop import StopToken
 from alkstore_core.support.native_threads import SPAWN, spawner
 
@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from alkstore_core._blocking.bridge import Bridge
-    from alkstore_core.store import Store
-    from alkstore_core.worker._loop.runner import Runner
+    from alkstore_core._store.store import Store
+    from alkstore_core._worker.runner import Runner
 
 
 @runtime_checkable
@@ -40,7 +40,7 @@ def run_until_stopped(
 ) -> None:
     """See `SyncStore.run`."""
     # Imported late, so that a process that only enqueues does not load the worker loop.
-    from alkstore_core.worker._loop.service import check_runners, run_together  # noqa: PLC0415
+    from alkstore_core._worker.service import check_runners, run_together  # noqa: PLC0415
 
     firing = store if schedules else None
     # On a signal, stop the caller's own token too, because other threads may be watching it.

@@ -21,8 +21,8 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
+    from alkstore_core._store.store import Store
     from alkstore_core.clock import Clock
-    from alkstore_core.store import Store
     from alkstore_core.web._logouts import Logouts
 
 COOKIE: Final = "alkstore_status"

@@ -17,8 +17,8 @@ from alkstore_core.worker import App
 if TYPE_CHECKING:
     from starlette.applications import Starlette
 
-    from alkstore_core.store import Store
-    from alkstore_core.tasks._stores.stores import StoreSource
+    from alkstore_core._store.store import Store
+    from alkstore_core._tasks.stores.stores import StoreSource
 
 
 def status_app(

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from starlette.responses import Response
     from starlette.types import Message
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.web._places import Place
 
 _VISIT: Final = "alkstore.visit"

@@ -23,7 +23,7 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Collection, Sequence
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.values import Job
 
 MAX_JOBS: Final = 250_000

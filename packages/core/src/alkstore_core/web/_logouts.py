@@ -6,15 +6,15 @@ import asyncio
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._store.records import OptionalRecords, Records, record
+from alkstore_core._tasks.stores.stores import call
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.support.shards import MAIN
 from alkstore_core.support.stored_names import LOGOUT_PREFIX
-from alkstore_core.tasks._stores.stores import call
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Coroutine, Mapping
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
     Openers = Mapping[str | None, Callable[[], Coroutine[Any, Any, Store]]]
     """For each shard, a function that returns its open store. `None` is the main store."""

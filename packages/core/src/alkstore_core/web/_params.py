@@ -27,8 +27,8 @@ if TYPE_CHECKING:
     from starlette.datastructures import QueryParams
     from starlette.requests import Request
 
-    from alkstore_core.queues import JobSource
-    from alkstore_core.store import Store
+    from alkstore_core._store.queues import JobSource
+    from alkstore_core._store.store import Store
 
 Form = dict[str, list[str]]
 

@@ -28,9 +28,9 @@ from alkstore_core._display.states import (
     event_label,
     state_label,
 )
-from alkstore_core._job_records.ids import new_id
 from alkstore_core._state.celery_messages import needs_canvas_note
 from alkstore_core._state.frameworks import CANVAS_NOTES, call_in
+from alkstore_core._store.job_records.ids import new_id
 from alkstore_core.fleet._findings import FINDING_LABELS
 from alkstore_core.fleet._logs import current_line
 from alkstore_core.fleet._reasons import due_time, shown_state

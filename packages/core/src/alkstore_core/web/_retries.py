@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import evolve
 
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.history import fields_of, short_error
 from alkstore_core._state.waits import locate_waits, read_waits
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.history import fields_of, short_error
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import JobFilter, SearchTimeout

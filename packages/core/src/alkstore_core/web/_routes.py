@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
     from starlette.requests import Request
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.web._access import Access, Visit
     from alkstore_core.web._logouts import Openers
 

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
     from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.worker import App
 
 _MAX_PORT: Final = 65_535

@@ -15,10 +15,10 @@ from starlette.applications import Starlette
 from starlette.responses import Response
 from starlette.routing import Route
 
-from alkstore_core._runtime.singleflight import SingleFlight
+from alkstore_core._store.runtime.singleflight import SingleFlight
+from alkstore_core._tasks.stores.stores import call
 from alkstore_core.clock import SystemClock
 from alkstore_core.errors import AlkstoreError
-from alkstore_core.tasks._stores.stores import call
 from alkstore_core.web import _routes
 from alkstore_core.web._access import Access, read_shared_secret
 from alkstore_core.web._embedded import EmbeddedPage, detour, unavailable

@@ -9,10 +9,10 @@ import pytest
 from click.testing import CliRunner
 
 from alkstore_core import EnqueueOpts, ManualClock, StopToken, open_store
+from alkstore_core._worker.reporting import reporter
 from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet, SyncStore
 from alkstore_core.worker import App, Fail
-from alkstore_core.worker._loop.reporting import reporter
 from alkstore_sqlite import SqliteStore
 
 pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]

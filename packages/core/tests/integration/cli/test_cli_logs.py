@@ -9,8 +9,8 @@ from cli_rig import EVIL
 
 from alkstore_core import App, DatabaseError
 from alkstore_core._store.records import Records, record
+from alkstore_core._tasks.enqueuing.sending import publish_options
 from alkstore_core.cli._commands import logs as command
-from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.web import status_app
 from alkstore_mem.testing import drain
 

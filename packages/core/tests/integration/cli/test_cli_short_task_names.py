@@ -6,10 +6,10 @@ from click.testing import CliRunner
 from alkstore_core import App, open_store
 from alkstore_core._state.task_names import declare_tasks
 from alkstore_core._store.records import Records, record
+from alkstore_core._tasks.enqueuing.sending import _options_of
 from alkstore_core.cli._root import root
 from alkstore_core.extensions import Deaths
 from alkstore_core.sync import SyncFleet, SyncStore
-from alkstore_core.tasks._enqueuing.sending import _options_of
 
 pytestmark = [pytest.mark.oldest, pytest.mark.usefixtures("blocking_calls")]
 

@@ -54,7 +54,7 @@ def test_a_ref_in_capitals_selects_its_shard(tmp_path, monkeypatch, spell):
     with app.use_shard("Eu-1"):
         ref = task.enqueue_sync().id
     app.close_sync()
-    monkeypatch.setattr("alkstore_core._supervisor.application.load", lambda _: app)
+    monkeypatch.setattr("alkstore_core._app.supervisor.application.load", lambda _: app)
 
     done = CliRunner().invoke(root, ["jobs", "t", "--id", spell(ref), "--app=shop:app", "--json"])
 

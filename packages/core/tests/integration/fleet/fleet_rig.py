@@ -7,7 +7,7 @@ import pytest
 from waiting import until
 
 from alkstore_core import ManualClock, StopToken, open_store
-from alkstore_core.worker._loop.reporting import reporter
+from alkstore_core._worker.reporting import reporter
 
 START = 1_800_000_000
 """The start of an hour."""

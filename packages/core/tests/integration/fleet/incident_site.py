@@ -12,10 +12,10 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import App
+from alkstore_core._worker.reporting import reporter
 from alkstore_core.fleet import Fleet
 from alkstore_core.prometheus import metrics_text
 from alkstore_core.web import status_app
-from alkstore_core.worker._loop.reporting import reporter
 
 TOKEN = "a-token-of-sixteen-characters"
 MINUTES = 7

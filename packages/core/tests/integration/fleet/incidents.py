@@ -16,7 +16,7 @@ from task_rig import counts
 from waiting import until
 
 from alkstore_core import DatabaseError, Retry, Snooze, current_job
-from alkstore_core._job_records.history import CRASHED
+from alkstore_core._store.job_records.history import CRASHED
 from alkstore_core.worker import Worker
 
 LOST = "web-3:4242:0123abcd"

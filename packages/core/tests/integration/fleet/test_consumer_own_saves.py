@@ -12,11 +12,11 @@ from consumer_desk import wait_out
 from waiting import until
 
 from alkstore_core import DatabaseError, StreamEvent
+from alkstore_core._consumers.controls import Controls
+from alkstore_core._consumers.dispatch import EventCalls
+from alkstore_core._consumers.offsets import Offsets
 from alkstore_core.fleet._actions.stream_plans import skip_question
 from alkstore_core.worker import Fail, Retry
-from alkstore_core.worker._loop.streams.controls import Controls
-from alkstore_core.worker._loop.streams.dispatch import EventCalls
-from alkstore_core.worker._loop.streams.offsets import Offsets
 
 NAMES = ("orders", "ledger")
 LONG_S = 777

@@ -22,17 +22,17 @@ from alkstore_core import (
     current_job,
     open_store,
 )
+from alkstore_core._app.supervisor.process import Report
+from alkstore_core._app.supervisor.recovery import recover
 from alkstore_core._attempts.outcomes import Setback
 from alkstore_core._state.statistics import history
 from alkstore_core._state.statistics.setbacks import read_setbacks
 from alkstore_core._store.records import Records
-from alkstore_core._supervisor.process import Report
-from alkstore_core._supervisor.recovery import recover
+from alkstore_core._worker.jobs import late_success
+from alkstore_core._worker.jobs.heartbeat import Heartbeat
+from alkstore_core._worker.reporting import reporter
+from alkstore_core._worker.reporting.setbacks import RecentCounts, Setbacks
 from alkstore_core.worker import Worker
-from alkstore_core.worker._loop.jobs import late_success
-from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
-from alkstore_core.worker._loop.reporting import reporter
-from alkstore_core.worker._loop.reporting.setbacks import RecentCounts, Setbacks
 
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 

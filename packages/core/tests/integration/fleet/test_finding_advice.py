@@ -9,11 +9,11 @@ import pytest
 from fleet_rig import START
 
 from alkstore_core import EnqueueOpts, ManualClock, StopToken
+from alkstore_core._app.supervisor.parent import Slot, Supervisor
+from alkstore_core._app.supervisor.settings import Settings
 from alkstore_core._state.crash_loops import LOOP_S
 from alkstore_core._state.statistics.history import Totals, contribution
 from alkstore_core._store.records import Records, record
-from alkstore_core._supervisor.parent import Slot, Supervisor
-from alkstore_core._supervisor.settings import Settings
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._checks.backlogs import trend_of
 

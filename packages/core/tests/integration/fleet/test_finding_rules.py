@@ -24,14 +24,14 @@ from alkstore_core import (
 )
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._store.records import Records, record
+from alkstore_core._worker.jobs.slots import JobBudget
+from alkstore_core._worker.reporting import reporter
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import FleetFinding, Subject
 from alkstore_core.fleet._checks.failure_facts import find_period
 from alkstore_core.prometheus import WorkerMetrics
 from alkstore_core.prometheus._families import findings_family
 from alkstore_core.worker import TaskFailed, Worker
-from alkstore_core.worker._loop.jobs.slots import JobBudget
-from alkstore_core.worker._loop.reporting import reporter
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)
 

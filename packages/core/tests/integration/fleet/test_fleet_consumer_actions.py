@@ -9,6 +9,9 @@ from consumer_desk import LEASE, sleeps_until, wait_out
 from waiting import until
 
 from alkstore_core import DatabaseError, InvalidArgument, NotSupported, StreamHandle
+from alkstore_core._consumers.controls import Controls
+from alkstore_core._consumers.dispatch import EventCalls
+from alkstore_core._consumers.leases import Lease
 from alkstore_core._state.consumers import ConsumerKeys
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import ConsumerMove, StreamTrim
@@ -17,9 +20,6 @@ from alkstore_core.overview import stream_overview
 from alkstore_core.spi import Session
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import App, Fail, Retry
-from alkstore_core.worker._loop.streams.controls import Controls
-from alkstore_core.worker._loop.streams.dispatch import EventCalls
-from alkstore_core.worker._loop.streams.leases import Lease
 
 NAMES = ("orders", "ledger")
 KEYS = ConsumerKeys(*NAMES)

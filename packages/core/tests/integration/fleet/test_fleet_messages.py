@@ -13,10 +13,10 @@ from waiting import until
 
 from alkstore_core import ManualClock
 from alkstore_core._state.flows import inboxes
+from alkstore_core._tasks.refs import waiters
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._details import messages as message_details
-from alkstore_core.tasks._refs import waiters
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail, current_job
 from alkstore_mem.testing import drain

@@ -11,8 +11,8 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import EnqueueOpts, InvalidArgument, open_store
-from alkstore_core._job_records.finished import finished_job
 from alkstore_core._state import frameworks
+from alkstore_core._store.job_records.finished import finished_job
 from alkstore_core._store.records import Records, new_id
 from alkstore_core.fleet import BulkResult, Fleet, JobFilter, SearchTimeout, _search
 from alkstore_core.spi import SearchSession

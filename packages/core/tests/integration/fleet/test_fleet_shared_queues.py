@@ -35,7 +35,7 @@ async def test_attempts_from_two_queues_are_added_up_under_their_task(store, clo
     failed. `Fleet.tasks` lists the task once, with two successes and one failure. The counts stay
     the same after the per-minute statistics have been merged into hourly records.
     """
-    monkeypatch.setattr("alkstore_core.worker._loop.reporting.reporter.LEAVE_S", 60)
+    monkeypatch.setattr("alkstore_core._worker.reporting.reporter.LEAVE_S", 60)
     worker, fleet, records = await declared(store), Fleet(store), Records(store)
     running = asyncio.create_task(worker.run())
     while not await fleet.workers():  # noqa: ASYNC110

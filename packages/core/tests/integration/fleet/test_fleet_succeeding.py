@@ -10,11 +10,11 @@ from click.testing import CliRunner
 
 from alkstore_core import InvalidArgument, open_store
 from alkstore_core._store.records import Records
+from alkstore_core._tasks.enqueuing.sending import publish_options
 from alkstore_core.cli._root import root
 from alkstore_core.errors import CodecError
 from alkstore_core.fleet._actions.result_rules import ResultRules
 from alkstore_core.sync import SyncFleet, SyncStore
-from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail, current_job
 from alkstore_mem.testing import drain

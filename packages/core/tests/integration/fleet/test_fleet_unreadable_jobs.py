@@ -9,7 +9,7 @@ import pytest
 from attrs import evolve
 
 from alkstore_core import CopyRefused, open_store
-from alkstore_core._job_records.finished import finished_job
+from alkstore_core._store.job_records.finished import finished_job
 from alkstore_core._store.records import Records, new_id
 from alkstore_core.cli._commands import search
 from alkstore_core.copying import copy_store

@@ -16,8 +16,8 @@ from sqlalchemy import text
 from waiting import until
 
 from alkstore_core import ManualClock
+from alkstore_core._worker.reporting import reporter
 from alkstore_core.cli._root import root
-from alkstore_core.worker._loop.reporting import reporter
 from alkstore_postgres import _diagnosis
 
 RULES = Path(__file__).parents[5] / "docs/examples/production/alerts.yml"

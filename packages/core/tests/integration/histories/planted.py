@@ -7,10 +7,10 @@ from unittest import mock
 
 from sqlalchemy import delete
 
+from alkstore_core._store.streams import StreamHandle
 from alkstore_core.sql.expressions import argument, of_queue, unlapsed
 from alkstore_core.sql.ops import queues as shared_queues
 from alkstore_core.sql.tables import jobs
-from alkstore_core.streams import StreamHandle
 from alkstore_postgres._consuming import ConsumingSession
 from alkstore_postgres._ops import queues, streams
 

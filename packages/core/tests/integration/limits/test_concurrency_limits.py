@@ -9,11 +9,11 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import StopToken
+from alkstore_core._execution.admission.checks import TaskAdmission
 from alkstore_core._state.limits import Limiter, Limits
 from alkstore_core._store.records import Records, ref_of
+from alkstore_core._worker.jobs.completer import Committed
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._loop.jobs.completer import Committed
-from alkstore_core.worker._tasks.admission.checks import TaskAdmission
 
 
 async def work() -> None:

@@ -7,17 +7,17 @@ from flow_rig import leftovers, stored_job
 from task_rig import running
 from waiting import until
 
-from alkstore_core._job_records import layout
 from alkstore_core._state.flows import releasing
 from alkstore_core._state.flows.lookahead import Lookahead
 from alkstore_core._state.flows.rechecks import Progress, Recheck
 from alkstore_core._state.waits import locate_waits
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records
+from alkstore_core._workflows import put_off_checks
+from alkstore_core._workflows.watcher import Watcher
 from alkstore_core.spi import Settlement
 from alkstore_core.support.stored_names import ACTIVE_PREFIX, GROUP_HEADER, RECHECK_PREFIX
 from alkstore_core.worker import App
-from alkstore_core.worker._tasks.workflows import put_off_checks
-from alkstore_core.worker._tasks.workflows.watcher import Watcher
 
 GROUP = layout.group_of({GROUP_HEADER: "g"})
 on_sql = pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)

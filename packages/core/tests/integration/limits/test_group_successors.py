@@ -9,13 +9,13 @@ from test_group_lookahead import Rig, on_sql
 from waiting import until
 
 from alkstore_core import DatabaseError, JobState, StopToken
+from alkstore_core._worker.jobs import commits, intake, prefetch
+from alkstore_core._worker.jobs.slots import Slots
 from alkstore_core.fleet import Fleet
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import FollowUp, Topic
 from alkstore_core.spi._settlements import Successors
 from alkstore_core.worker import App
-from alkstore_core.worker._loop.jobs import commits, intake, prefetch
-from alkstore_core.worker._loop.jobs.slots import Slots
 
 on_sqlite = pytest.mark.parametrize("url", ["sqlite"], indirect=True)
 JOBS = 30

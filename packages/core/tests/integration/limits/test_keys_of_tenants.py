@@ -6,7 +6,7 @@ import pytest
 from task_rig import OnEveryEngine
 
 from alkstore_core import InvalidArgument, current_job
-from alkstore_core.tasks._definition.hooks import Hooks
+from alkstore_core._tasks.definition.hooks import Hooks
 from alkstore_mem.testing import drain
 
 CALLS = {

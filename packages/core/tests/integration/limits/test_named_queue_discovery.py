@@ -9,7 +9,7 @@ from waiting import until
 
 from alkstore_core import App
 from alkstore_core._app.activity import Activity
-from alkstore_core.worker._tasks import discovery
+from alkstore_core._execution import discovery
 
 QUEUES = [f"q{n}" for n in range(5)]
 

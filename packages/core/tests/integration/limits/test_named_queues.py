@@ -9,9 +9,9 @@ from waiting import until
 
 from alkstore_core import App, current_job, open_store
 from alkstore_core._store.records import Records
+from alkstore_core._worker.jobs.fairness import divide
+from alkstore_core._worker.state import Executor, QueueGroup, Route
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._loop.jobs.fairness import divide
-from alkstore_core.worker._loop.state import Executor, QueueGroup, Route
 from alkstore_mem.testing import assert_enqueued, drain
 
 

@@ -9,7 +9,7 @@ from flow_rig import on_memory
 from alkstore_core import App
 from alkstore_core._state import keys
 from alkstore_core._store.records import Records, record
-from alkstore_core.tasks._definition import hashes
+from alkstore_core._tasks.definition import hashes
 from alkstore_mem.testing import drain
 
 

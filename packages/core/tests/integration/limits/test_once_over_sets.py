@@ -10,11 +10,11 @@ import pytest
 from flow_rig import on_memory, settle
 
 from alkstore_core import App, Retry, current_job
-from alkstore_core._job_records import layout
 from alkstore_core._state import keys
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, record
-from alkstore_core.tasks._definition import hashes
-from alkstore_core.worker._tasks.workflows.engine import once_orders, set_arguments
+from alkstore_core._tasks.definition import hashes
+from alkstore_core._workflows.engine import once_orders, set_arguments
 from alkstore_mem.testing import drain
 
 SALT = [0]

@@ -10,10 +10,10 @@ from waiting import until
 
 from alkstore_core import DatabaseError, ManualClock, StopToken
 from alkstore_core._app.activity import Activity
+from alkstore_core._execution import executor
 from alkstore_core._state.limits import Limiter, Limits, Rate
 from alkstore_core._store.records import Records
 from alkstore_core.worker import App, current_job, run
-from alkstore_core.worker._tasks.execution import executor
 
 START = 1_799_107_200
 """5 January 2027, 00:00 UTC."""

@@ -6,10 +6,10 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import App
+from alkstore_core._execution.admission import task_limits
 from alkstore_core._state import limits
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet._details.causes import Causes
-from alkstore_core.worker._tasks.admission import task_limits
 
 TURN = "limit/crm/shared/next"
 

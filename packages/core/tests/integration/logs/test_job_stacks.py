@@ -15,10 +15,10 @@ from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import App, current_job
+from alkstore_core._worker.reporting import reporter, watchdog
 from alkstore_core.fleet import Fleet, Frame
 from alkstore_core.fleet._logs import current_line
 from alkstore_core.support.frames import running_frames, waiting_frames
-from alkstore_core.worker._loop.reporting import reporter, watchdog
 
 pytestmark = pytest.mark.interpreter
 

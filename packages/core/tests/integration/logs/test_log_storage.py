@@ -9,10 +9,10 @@ from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import DatabaseError, Fail, Snooze, current_job
-from alkstore_core._job_records import logs
+from alkstore_core._store.job_records import logs
 from alkstore_core._store.records import Records
+from alkstore_core._worker.jobs import log_writer
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._loop.jobs import log_writer
 from alkstore_mem.testing import drain
 
 DAY = 86_400

@@ -6,8 +6,8 @@ from waiting import until
 
 from alkstore_core import ChildCounts, current_job
 from alkstore_core._store.records import Records
+from alkstore_core._workflows.engine import batch, batch_calls, children
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls, children
 
 pytestmark = pytest.mark.slow
 

@@ -10,10 +10,10 @@ from task_rig import counts
 from waiting import until
 
 from alkstore_core import current_job
+from alkstore_core._workflows.engine import children
+from alkstore_core._workflows.engine.checkpoint import Checkpoint
 from alkstore_core.support.stored_names import ON_CANCEL_PART, PUBLISHED_PART
 from alkstore_core.worker import Fail, TaskFailed
-from alkstore_core.worker._tasks.workflows.engine import children
-from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 
 pytestmark = pytest.mark.slow
 

@@ -252,7 +252,7 @@ async def test_old_snapshot_is_no_loss(bank, loses, level):
 
 async def test_transaction_checks_for_itself_without_a_second_connection(bank, loses, monkeypatch):
     """The check does not depend on a free connection in the store's pool."""
-    monkeypatch.setattr("alkstore_core.tasks._running.once.OUTSIDE_TIMEOUT_S", 0.05)
+    monkeypatch.setattr("alkstore_core._tasks.running.once.OUTSIDE_TIMEOUT_S", 0.05)
     engine, has_checked = bank.store._runtime.engine, asyncio.Event()
     begin = engine.begin
 
@@ -321,7 +321,7 @@ async def test_two_servers_do_not_vouch_for_each_other(bank, monkeypatch):
     async def on_old_primary(_records):
         yield None, "the old primary"
 
-    monkeypatch.setattr("alkstore_core.tasks._running.once.transaction_with_epoch", on_old_primary)
+    monkeypatch.setattr("alkstore_core._tasks.running.once.transaction_with_epoch", on_old_primary)
     result = await across_failover(bank, "raw-asyncpg", lambda _: bank.book("debit"))
     assert result == (2, ["debit", "credit"])
 

@@ -8,7 +8,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from alkstore_core._process import shutdown as _shutdown
+from alkstore_core._store.process import shutdown as _shutdown
 from alkstore_core.worker import App
 
 _shutdown.STARTUP_S = float(os.environ.get("STARTUP_S", "600"))

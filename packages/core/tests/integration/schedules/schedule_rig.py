@@ -4,8 +4,8 @@ import pytest
 from task_rig import ENGINES
 
 from alkstore_core import App
+from alkstore_core._execution.scheduling.firing import ScheduleRunner
 from alkstore_core._store.records import Records
-from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 
 START = 1_799_107_200
 """5 January 2027, 00:00 UTC."""

@@ -10,10 +10,10 @@ from task_rig import ENGINES, url_for
 
 from alkstore_core import App, DatabaseError, ManualClock, current_job, open_store
 from alkstore_core._app import activity
+from alkstore_core._execution.scheduling import firing
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.support.names import SCHEDULER_LOCK
-from alkstore_core.worker._tasks.scheduling import firing
 
 START = 1_799_107_200
 """5 January 2027, 00:00 UTC."""

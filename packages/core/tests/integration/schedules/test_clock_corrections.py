@@ -7,7 +7,7 @@ from schedule_rig import START, Process, both_kinds, real_engines
 from task_rig import url_for
 
 from alkstore_core import App, ManualClock, copy_store, current_job, open_store
-from alkstore_core.worker._tasks.scheduling import firing
+from alkstore_core._execution.scheduling import firing
 from alkstore_mem.testing import drain
 
 MINUTE, HOUR, DAY = 60, 3600, 86_400

@@ -8,10 +8,10 @@ import json
 import pytest
 
 from alkstore_core import ManualClock
+from alkstore_core._execution.scheduling.firing import ScheduleRunner
 from alkstore_core._store.records import Records, record
+from alkstore_core._tasks.definition.definition import Definition
 from alkstore_core.fleet import Fleet
-from alkstore_core.tasks._definition.definition import Definition
-from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 
 MINUTE, HOUR, DAY = 60, 3600, 86_400
 START = 1_799_150_400

@@ -7,11 +7,11 @@ from schedule_rig import START, Process, both_kinds
 from task_rig import url_for
 
 from alkstore_core import App, EnqueueOpts, ManualClock, current_job
+from alkstore_core._execution.scheduling import firing
+from alkstore_core._execution.scheduling.firing import ScheduleRunner
 from alkstore_core._state import timetable
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._tasks.scheduling import firing
-from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 from alkstore_mem.testing import drain
 
 MINUTE, HOUR, DAY = 60, 3600, 86_400

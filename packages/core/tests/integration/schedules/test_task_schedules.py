@@ -11,10 +11,10 @@ from task_rig import SHARED_ENGINES, OnEveryEngine, counts, running
 from waiting import until
 
 from alkstore_core import ManualClock, copy_store
+from alkstore_core._execution.scheduling import firing
+from alkstore_core._execution.scheduling.firing import ScheduleRunner
 from alkstore_core._store.records import Records
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._tasks.scheduling import firing
-from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

@@ -13,11 +13,11 @@ from waiting import until
 from alkstore_core import DatabaseError, StopToken
 from alkstore_core._app.activity import Activity
 from alkstore_core._app.shard_runner import app_runners
+from alkstore_core._tasks.stores.stores import StoreSource
+from alkstore_core._worker.jobs import completer, intake, isolation, pool
+from alkstore_core._worker.service import run_together
 from alkstore_core.support.shards import active_shard
-from alkstore_core.tasks._stores.stores import StoreSource
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._loop.jobs import completer, intake, isolation, pool
-from alkstore_core.worker._loop.service import run_together
 from alkstore_mem import MemStore
 
 

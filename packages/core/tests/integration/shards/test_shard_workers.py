@@ -15,8 +15,8 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import DatabaseError
+from alkstore_core._worker.jobs import pool
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._loop.jobs import pool
 
 pytestmark = [pytest.mark.slow, pytest.mark.preloaded]
 

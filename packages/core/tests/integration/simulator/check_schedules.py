@@ -5,7 +5,7 @@ import json
 import math
 from collections import Counter
 
-from alkstore_core.worker._tasks.scheduling.committing import LEASE_S
+from alkstore_core._execution.scheduling.committing import LEASE_S
 
 from .events import timetable_of
 

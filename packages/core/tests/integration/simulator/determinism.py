@@ -17,11 +17,11 @@ from unittest import mock
 
 import alkstore_core.worker
 from alkstore_core._blocking import calls
-from alkstore_core._policy import backoff
-from alkstore_core.worker._loop.jobs import isolation
-from alkstore_core.worker._loop.reporting import watchdog
-from alkstore_core.worker._tasks.workflows import versions
-from alkstore_core.worker._tasks.workflows.engine import batch_calls
+from alkstore_core._worker.jobs import isolation
+from alkstore_core._worker.reporting import watchdog
+from alkstore_core._workflows import versions
+from alkstore_core._workflows.engine import batch_calls
+from alkstore_core.support.policy import backoff
 
 from . import stand_in, threads
 from .loop import PROCESS

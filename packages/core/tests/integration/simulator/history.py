@@ -4,7 +4,7 @@ import json
 import math
 from collections import defaultdict
 
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core.support.stored_names import BEGUN_PREFIX, REF_HEADER
 
 from .facts import Claim, Request, Trouble

@@ -4,23 +4,23 @@
 import functools
 import sys
 
-from alkstore_core._job_records.late_cancels import complete_cancel, find_late_cancels
+from alkstore_core._consumers.attempts import Attempts as EventAttempts
+from alkstore_core._consumers.dispatch import EventCalls
+from alkstore_core._consumers.leases import Lease
+from alkstore_core._execution.at_most_once import mark_start, reject_wait
+from alkstore_core._execution.executor import TaskExecutor
 from alkstore_core._state.status import iter_outcomes, read_status
+from alkstore_core._store.job_records.late_cancels import complete_cancel, find_late_cancels
+from alkstore_core._worker.jobs.attempts import Attempts
+from alkstore_core._worker.jobs.commits import drop_reports_of_cancelled
+from alkstore_core._worker.jobs.deaths import report_deaths
+from alkstore_core._worker.jobs.kept_claims import KeptClaims
+from alkstore_core._worker.jobs.late_success import save_late
+from alkstore_core._workflows.engine import batch
+from alkstore_core._workflows.engine.children import _collect
+from alkstore_core._workflows.engine.step_calls import StepCall
 from alkstore_core.copying._markers import copy_starts
 from alkstore_core.support.own_saves import note_save
-from alkstore_core.worker._loop.jobs.attempts import Attempts
-from alkstore_core.worker._loop.jobs.commits import drop_reports_of_cancelled
-from alkstore_core.worker._loop.jobs.deaths import report_deaths
-from alkstore_core.worker._loop.jobs.kept_claims import KeptClaims
-from alkstore_core.worker._loop.jobs.late_success import save_late
-from alkstore_core.worker._loop.streams.attempts import Attempts as EventAttempts
-from alkstore_core.worker._loop.streams.dispatch import EventCalls
-from alkstore_core.worker._loop.streams.leases import Lease
-from alkstore_core.worker._tasks.execution.at_most_once import mark_start, reject_wait
-from alkstore_core.worker._tasks.execution.executor import TaskExecutor
-from alkstore_core.worker._tasks.workflows.engine import batch
-from alkstore_core.worker._tasks.workflows.engine.children import _collect
-from alkstore_core.worker._tasks.workflows.engine.step_calls import StepCall
 
 from .__main__ import parse, scenario_of
 from .conversations.planted import _changed

@@ -5,7 +5,7 @@ import sys
 
 from alkstore_core._attempts.decision import after_loss
 from alkstore_core._store.basis import Basis
-from alkstore_core.worker._tasks.workflows.watcher import Watcher
+from alkstore_core._workflows.watcher import Watcher
 
 from .__main__ import parse, scenario_of
 from .conversations.planted import _changed

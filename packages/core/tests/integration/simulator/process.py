@@ -5,7 +5,7 @@ import contextlib
 import math
 
 from alkstore_core import StopToken, Store
-from alkstore_core._runtime.stand_in import _StandIn
+from alkstore_core._store.runtime.stand_in import _StandIn
 from alkstore_core.support.native_threads import SPAWN
 from alkstore_core.worker import App, DeadJob, current_job
 

@@ -7,12 +7,12 @@ The real trigger reads the real time and random numbers, so a run could not be r
 import json
 
 from alkstore_core import EnqueueOpts, QueueOpts
-from alkstore_core._policy.options import OptionResolver
 from alkstore_core._store.records import Records, new_id, segment
+from alkstore_core._tasks.enqueuing.sending import FIRST
 from alkstore_core.payload import encode_payload
 from alkstore_core.spi import Topic
 from alkstore_core.support.names import task_queue
-from alkstore_core.tasks._enqueuing.sending import FIRST
+from alkstore_core.support.policy.options import OptionResolver
 
 _RESOLVER = OptionResolver(QueueOpts(visibility_timeout_s=60, dead_letter_retention_s=30 * 86_400))
 

@@ -1,6 +1,6 @@
 """Run each process's stand-in as a task in virtual time, which a blocked loop does not stop."""
 
-from alkstore_core._runtime import stand_in
+from alkstore_core._store.runtime import stand_in
 
 from .loop import IS_STAND_IN, PROCESS, outside
 

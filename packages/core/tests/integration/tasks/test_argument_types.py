@@ -26,8 +26,8 @@ from task_rig import OnEveryEngine, running
 
 from alkstore_core import App, current_job, encode_payload, open_store
 from alkstore_core._store.records import Records
+from alkstore_core._tasks.definition.stable_sets import built_in_class
 from alkstore_core.fleet import Fleet
-from alkstore_core.tasks._definition.stable_sets import built_in_class
 from alkstore_core.worker import ResultUnavailable
 from alkstore_mem.testing import drain
 

@@ -9,9 +9,9 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, DatabaseError, DeadJob, copy_store, current_job
+from alkstore_core._execution import at_most_once
 from alkstore_core._store.records import Records
 from alkstore_core.worker import Retry, Snooze, TaskFailed
-from alkstore_core.worker._tasks.execution import at_most_once
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

@@ -8,7 +8,7 @@ from task_rig import OnEveryEngine, reaches, running, url_for
 
 from alkstore_core import App, Fail, Retry, Snooze, TaskFailed, current_job, ending
 from alkstore_core._store.records import Records
-from alkstore_core.tasks._enqueuing.sending import publish_options
+from alkstore_core._tasks.enqueuing.sending import publish_options
 from alkstore_mem.testing import drain
 
 

@@ -10,7 +10,7 @@ from waiting import until
 
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
-from alkstore_core.tasks._running.context import running_job
+from alkstore_core._tasks.running.context import running_job
 from alkstore_core.worker import TaskCancelled, current_job
 
 

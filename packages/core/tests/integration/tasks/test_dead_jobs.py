@@ -14,16 +14,16 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, EnqueueOpts, Fail, Retry, current_job
-from alkstore_core._job_records.history import CRASHED
+from alkstore_core._app.supervisor.process import Report
+from alkstore_core._app.supervisor.recovery import recover
+from alkstore_core._store.job_records.history import CRASHED
 from alkstore_core._store.records import Records
-from alkstore_core._supervisor.process import Report
-from alkstore_core._supervisor.recovery import recover
+from alkstore_core._worker.jobs import completer
+from alkstore_core._worker.jobs.deaths import report_deaths
+from alkstore_core._worker.jobs.loop import Loop
 from alkstore_core.errors import DatabaseError
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import DeadJob
-from alkstore_core.worker._loop.jobs import completer
-from alkstore_core.worker._loop.jobs.deaths import report_deaths
-from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_mem.testing import drain
 from alkstore_sqlite import SqliteStore
 

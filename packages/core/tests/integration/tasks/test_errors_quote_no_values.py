@@ -16,8 +16,8 @@ import pydantic
 import pytest
 
 from alkstore_core import App, CodecError
+from alkstore_core._tasks.definition.signature import Signature
 from alkstore_core.support.stored_names import SQL_HEADER
-from alkstore_core.tasks._definition.signature import Signature
 
 SECRET = "4242"
 VALUES = (f"x/{SECRET}", int(SECRET), float(f"{SECRET}.5"), [SECRET], {"card": SECRET})

@@ -8,8 +8,8 @@ from task_rig import reaches, running
 from alkstore_core import App, Fail, Retry, Snooze, StopToken, current_job
 from alkstore_core._attempts.decision import RetryPolicy, decide
 from alkstore_core._attempts.outcomes import ending
+from alkstore_core._execution.drain import error_of
 from alkstore_core.worker import Consumer, PoisonedEvent
-from alkstore_core.worker._tasks.drain import error_of
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

@@ -20,7 +20,7 @@ from typing_extensions import TypedDict
 
 from alkstore_core import App, current_job
 from alkstore_core._codec import ignored
-from alkstore_core.tasks._definition.annotations import ValueCodec
+from alkstore_core._tasks.definition.annotations import ValueCodec
 from alkstore_mem.testing import drain
 
 T = TypeVar("T")

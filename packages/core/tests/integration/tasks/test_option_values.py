@@ -11,8 +11,8 @@ from task_rig import url_for
 
 from alkstore_core import App, EnqueueOpts, InvalidArgument, ManualClock
 from alkstore_core._store.records import Records, record
-from alkstore_core.tasks._definition import signature
-from alkstore_core.tasks._schedules.stored import key_of, read_schedules
+from alkstore_core._tasks.definition import signature
+from alkstore_core._tasks.schedules.stored import key_of, read_schedules
 from alkstore_mem.testing import drain
 
 

@@ -16,11 +16,11 @@ from task_rig import url_for
 
 from alkstore_core import App, CodecError, current_job, encode_payload, register_type
 from alkstore_core._codec.registered import REGISTERED
+from alkstore_core._tasks.definition import comparing
+from alkstore_core._tasks.definition.annotations import codec_of
+from alkstore_core._tasks.definition.fingerprints import fingerprints_of
+from alkstore_core._tasks.definition.stable_sets import in_sorted_order
 from alkstore_core.payload import structure
-from alkstore_core.tasks._definition import comparing
-from alkstore_core.tasks._definition.annotations import codec_of
-from alkstore_core.tasks._definition.fingerprints import fingerprints_of
-from alkstore_core.tasks._definition.stable_sets import in_sorted_order
 from alkstore_mem.testing import drain
 
 

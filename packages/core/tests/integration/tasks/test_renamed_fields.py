@@ -14,7 +14,7 @@ from cattrs import override
 from pydantic import AliasChoices, AliasPath, Field
 
 from alkstore_core import App, CodecError, WorkflowHeld, current_job, open_store
-from alkstore_core.tasks._definition.annotations import ValueCodec
+from alkstore_core._tasks.definition.annotations import ValueCodec
 from alkstore_mem.testing import drain
 
 OLD = {"order": 1, "amount": 500}

@@ -10,11 +10,11 @@ from alkstore_core import EnqueueOpts, copy_store
 from alkstore_core._state import keys
 from alkstore_core._state.status import cancel, read_outcomes, read_status
 from alkstore_core._store.records import PREVIEW_LENGTH, Records, new_id, record
+from alkstore_core._tasks.refs import waiters
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.ops import record_pruning
 from alkstore_core.support.stored_names import CANCEL_PREFIX
-from alkstore_core.tasks._refs import waiters
 from alkstore_core.worker import App
 from alkstore_sqlite import SqliteStore
 

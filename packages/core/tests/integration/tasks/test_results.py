@@ -12,9 +12,9 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import DatabaseError
-from alkstore_core._process.timers import Backoff
+from alkstore_core._store.process.timers import Backoff
 from alkstore_core._store.records import Records, record, ref_of
-from alkstore_core.tasks._refs import waiters
+from alkstore_core._tasks.refs import waiters
 from alkstore_core.worker import ResultUnavailable, TaskFailed, current_job
 
 HOUR, DAY = 3600, 86_400

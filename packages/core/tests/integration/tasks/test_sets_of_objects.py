@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 import attrs
 import pytest
 
-from alkstore_core.tasks._definition import hashes
-from alkstore_core.tasks._definition.annotations import codec_of
+from alkstore_core._tasks.definition import hashes
+from alkstore_core._tasks.definition.annotations import codec_of
 
 pytestmark = [pytest.mark.oldest, pytest.mark.interpreter]
 

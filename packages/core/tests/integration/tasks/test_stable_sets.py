@@ -12,8 +12,8 @@ from uuid import UUID
 
 import pytest
 
-from alkstore_core.tasks._definition.annotations import codec_of
-from alkstore_core.tasks._definition.stable_sets import StableSet
+from alkstore_core._tasks.definition.annotations import codec_of
+from alkstore_core._tasks.definition.stable_sets import StableSet
 
 WORDS = list("abcdefghijklmnop")
 

@@ -8,7 +8,7 @@ from task_rig import OnEveryEngine, running
 from waiting import until
 
 from alkstore_core import App, current_job
-from alkstore_core.worker._loop.threads import Threads
+from alkstore_core._worker.threads import Threads
 
 
 @engine_independent

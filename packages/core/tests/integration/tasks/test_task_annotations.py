@@ -17,8 +17,8 @@ import pytest
 from task_rig import OnEveryEngine, running
 from waiting import until
 
+from alkstore_core._tasks.definition.annotations import codec_of, return_codec
 from alkstore_core.errors import CodecError
-from alkstore_core.tasks._definition.annotations import codec_of, return_codec
 from alkstore_core.worker import App
 
 pytestmark = pytest.mark.interpreter

@@ -11,9 +11,9 @@ import pytest
 
 from alkstore_core import App, current_job
 from alkstore_core._codec.unset import restore_unset
+from alkstore_core._tasks.definition.signature import Signature
 from alkstore_core.fleet import Fleet
 from alkstore_core.headers import unset_in
-from alkstore_core.tasks._definition.signature import Signature
 from alkstore_mem.testing import drain
 
 BERLIN = ZoneInfo("Europe/Berlin")

@@ -8,11 +8,11 @@ import pytest
 from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
+from alkstore_core._app.supervisor.process import Report
+from alkstore_core._app.supervisor.recovery import recover
+from alkstore_core._execution.interruption import Interrupter
 from alkstore_core._store.records import Records
-from alkstore_core._supervisor.process import Report
-from alkstore_core._supervisor.recovery import recover
 from alkstore_core.worker import App, JobInterrupted, current_job
-from alkstore_core.worker._tasks.execution.interruption import Interrupter
 
 
 @pytest.fixture

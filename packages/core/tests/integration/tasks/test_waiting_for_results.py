@@ -11,7 +11,7 @@ from waiting import until
 from alkstore_core import Closed, DatabaseError, StopToken
 from alkstore_core._app.activity import Activity
 from alkstore_core._store.records import Records
-from alkstore_core.tasks._refs import waiters
+from alkstore_core._tasks.refs import waiters
 from alkstore_core.worker import App, TaskCancelled, TaskFailed, run
 
 
@@ -23,7 +23,7 @@ class TestCallers(WithProbes):
         a notification can end the wait. When a worker runs the jobs, each caller gets its own job's
         result.
         """
-        monkeypatch.setattr("alkstore_core.tasks._refs.waiters.RECHECK_S", 1000)
+        monkeypatch.setattr("alkstore_core._tasks.refs.waiters.RECHECK_S", 1000)
         echo = app.task(_echo, keep_result=60)
         refs = await asyncio.gather(*map(echo.enqueue, range(100)))
         results = asyncio.gather(*(ref.result() for ref in refs))

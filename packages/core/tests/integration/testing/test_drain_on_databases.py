@@ -12,8 +12,8 @@ import pytest
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 
 from alkstore_core import InvalidArgument, open_store
+from alkstore_core._tasks.stores import blocked_loop
 from alkstore_core.support.background import in_thread
-from alkstore_core.tasks._stores import blocked_loop
 from alkstore_core.worker import App, DeadJob, current_job
 from alkstore_mem.testing import assert_enqueued, drain
 

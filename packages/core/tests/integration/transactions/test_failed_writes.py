@@ -12,25 +12,17 @@ from sqlalchemy import text
 from task_rig import counts, reaches, running
 from waiting import until
 
-from alkstore_core import (
-    App,
-    DatabaseError,
-    Fail,
-    QueueOpts,
-    Snooze,
-    current_job,
-    open_store,
-    queues,
-)
-from alkstore_core._process.timers import Backoff
+from alkstore_core import App, DatabaseError, Fail, QueueOpts, Snooze, current_job, open_store
+from alkstore_core._execution.drain import handler_route
+from alkstore_core._store import queues
+from alkstore_core._store.process.timers import Backoff
 from alkstore_core._store.records import Records
+from alkstore_core._worker.jobs.completer import Completer
+from alkstore_core._worker.jobs.unsaved import RENEW_S
+from alkstore_core._worker.state import Run
 from alkstore_core.sql.op import Mode, stepwise
 from alkstore_core.support.failed_writes import not_written
 from alkstore_core.support.logs import Events
-from alkstore_core.worker._loop.jobs.completer import Completer
-from alkstore_core.worker._loop.jobs.unsaved import RENEW_S
-from alkstore_core.worker._loop.state import Run
-from alkstore_core.worker._tasks.drain import handler_route
 
 # What the server does in the commit of a faulty client.
 FAULTS = {

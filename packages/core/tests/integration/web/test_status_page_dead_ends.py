@@ -13,13 +13,13 @@ from status_page_rig import (
 )
 
 from alkstore_core import App, EnqueueOpts, current_job
-from alkstore_core._job_records.ids import digest
+from alkstore_core._execution.scheduling.firing import ScheduleRunner
+from alkstore_core._store.job_records.ids import digest
 from alkstore_core._store.records import Records, record
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.web import _error_groups
 from alkstore_core.web._views import search
-from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 
 on_one_engine = pytest.mark.parametrize("store", ["sqlite"], indirect=True)
 

@@ -5,11 +5,11 @@ from status_page_rig import (
     store_on_each_engine,  # noqa: F401 - the fixture `store`
 )
 
+from alkstore_core._execution.scheduling.firing import ScheduleRunner
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.web._views import schedules
 from alkstore_core.worker import App
-from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 
 
 async def test_task_schedules_can_be_listed_run_and_deleted(store, page, monkeypatch):

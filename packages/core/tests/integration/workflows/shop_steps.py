@@ -6,7 +6,7 @@ from decimal import Decimal
 
 from waiting import until
 
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records
 from alkstore_core.worker import current_job
 

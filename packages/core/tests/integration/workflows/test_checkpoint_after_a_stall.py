@@ -3,7 +3,7 @@
 from task_rig import running
 
 from alkstore_core import App, current_job
-from alkstore_core.tasks._running.context import running_job
+from alkstore_core._tasks.running.context import running_job
 
 
 async def test_a_workflow_is_not_held_for_confirming_its_claim(store):

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 from uuid import UUID
 
-from alkstore_core._job_records import layout
 from alkstore_core._state.limits import Limits, parse_rate
+from alkstore_core._store.job_records import layout
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_i64
 from alkstore_core.support.stored_names import (

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._job_records import layout
 from alkstore_core._state import keys
 from alkstore_core._state.waits import locate_waits, read_waits
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import ref_of
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.stored_names import CHANGES_PART, HELD_PREFIX

@@ -13,9 +13,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records import layout
 from alkstore_core._state.flows.group_options import concurrency_of
 from alkstore_core._state.status import is_sent
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import record, ref_of
 from alkstore_core.spi import WaitEnd
 from alkstore_core.support.stored_names import ACTIVE_PREFIX, RATE_HEADER

@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING
 
-from alkstore_core._job_records import layout
 from alkstore_core._state import keys
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import record, ref_of
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.stored_names import DEAD_END_PART, FAILED_BRANCH_PREFIX

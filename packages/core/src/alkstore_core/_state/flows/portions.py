@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple, Self
 
-from alkstore_core._job_records import layout
 from alkstore_core._state import keys
 from alkstore_core._state.flows import counting
 from alkstore_core._state.flows.counting import ChildCounts, Cursor
+from alkstore_core._store.job_records import layout
 from alkstore_core.support.capabilities import HandlesChildrenInBulk
 from alkstore_core.support.stored_names import COUNTS_PART
 

@@ -16,13 +16,13 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from attrs import Factory, define
 
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.clean_ups import has_expiry
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
 from alkstore_core._state.flows.lookahead import MAX_GROUPS, Lookahead
 from alkstore_core._state.limits import RECHECK_S, Limiter, Limits
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.waits import end_waits, locate_waits
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.clean_ups import has_expiry
 from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.support.stored_names import ACTIVE_PREFIX
 

@@ -16,13 +16,13 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from attrs import asdict
 
-from alkstore_core._job_records.conversations import messages_prefix
-from alkstore_core._job_records.ids import inbox_of, new_id
-from alkstore_core._job_records.stop_requests import being_stopped
 from alkstore_core._state import keys
 from alkstore_core._state.flows import inboxes
 from alkstore_core._state.replacing import with_ref
 from alkstore_core._state.unique import reserve_key, take_keys
+from alkstore_core._store.job_records.conversations import messages_prefix
+from alkstore_core._store.job_records.ids import inbox_of, new_id
+from alkstore_core._store.job_records.stop_requests import being_stopped
 from alkstore_core._store.records import PAGE, record
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import FollowUp, Topic

@@ -8,13 +8,13 @@ from collections import Counter
 from itertools import groupby
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.conversations import messages_prefix
-from alkstore_core._job_records.history import READ, fields_of
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import run_all
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._state.flows.restarts import read_leftovers, restart, without_call
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.conversations import messages_prefix
+from alkstore_core._store.job_records.history import READ, fields_of
 from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import event

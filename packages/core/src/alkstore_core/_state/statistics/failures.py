@@ -5,9 +5,9 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.history import short_error
 from alkstore_core._state import keys
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.history import short_error
 from alkstore_core._store.records import record, ref_of
 from alkstore_core.support.stored_names import ATTEMPT_PART, ERROR_PART, FAILURE_PREFIX
 

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 
 from attrs import asdict, evolve, fields_dict, frozen
 
-from alkstore_core._job_records.history import READ, TruncatedJson, fields_of
 from alkstore_core._state.statistics.minutes import HOUR
+from alkstore_core._store.job_records.history import READ, TruncatedJson, fields_of
 from alkstore_core._store.records import PAGE, record
 from alkstore_core.support.stored_names import SETBACKS_PREFIX
 

@@ -16,6 +16,7 @@ from alkstore_core import DatabaseError, NotSupported
 from alkstore_core._state.celery_messages import uncounted_failures
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords
+from alkstore_core._tasks.schedules.control import scan_schedules
 from alkstore_core.cli._render.findings import message_of
 from alkstore_core.cli._render.numbers import age
 from alkstore_core.fleet._checks.attention import list_findings
@@ -25,7 +26,6 @@ from alkstore_core.fleet._findings import FleetFinding, worst_first
 from alkstore_core.overview import overview
 from alkstore_core.support.capabilities import has_advisories
 from alkstore_core.support.stored_names import SCHEDULE_PREFIX
-from alkstore_core.tasks._schedules.control import scan_schedules
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable

@@ -18,6 +18,8 @@ from alkstore_core import (
 )
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records, segment
+from alkstore_core._tasks.enqueuing.call_options import check_option_values
+from alkstore_core._tasks.enqueuing.idempotency import enqueue_once
 from alkstore_core.cli._errors import INPUT_ERRORS, invalid_argument_as, say
 from alkstore_core.cli._input import stdin_payload, stdin_payloads
 from alkstore_core.cli._open_store import opened
@@ -42,8 +44,6 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._short_names import full_names
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.stored_names import OPTIONS_PREFIX
-from alkstore_core.tasks._enqueuing.call_options import check_option_values
-from alkstore_core.tasks._enqueuing.idempotency import enqueue_once
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable, Sequence

@@ -13,6 +13,7 @@ from alkstore_core import InvalidArgument
 from alkstore_core._state.chains import later_job
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
+from alkstore_core._tasks.refs.published import Lookup
 from alkstore_core.cli._errors import Refused, invalid_argument_as, say
 from alkstore_core.cli._input import stdin_payload
 from alkstore_core.cli._job_ids import find_ref, job_id, queue_option
@@ -24,7 +25,6 @@ from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._actions.sending import MessageRefusedError, awaited_topics, send_message
 from alkstore_core.support.names import split_task_queue
-from alkstore_core.tasks._refs.published import Lookup
 
 
 @click.command(short_help="Send a message to a workflow.")

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 import click
 
 from alkstore_core import DatabaseError
-from alkstore_core._runtime.checkpoint import Checkpoint
+from alkstore_core._store.runtime.checkpoint import Checkpoint
 from alkstore_core.cli._commands.consumers import COMMANDS
 from alkstore_core.cli._errors import say
 from alkstore_core.cli._open_store import opened

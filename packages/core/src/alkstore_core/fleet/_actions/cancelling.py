@@ -7,16 +7,16 @@ from typing import TYPE_CHECKING
 
 from attrs import Factory, define
 
-from alkstore_core._job_records.cancellation import Cancellation
-from alkstore_core._job_records.layout import fan_outs
-from alkstore_core._job_records.outcomes import record_cancelled
-from alkstore_core._job_records.schedule_runs import save_endings
-from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys, status
 from alkstore_core._state.celery_messages import actual_job, cancel_message, revoke_message
 from alkstore_core._state.flows.cancelling import cancel_descendants
 from alkstore_core._state.flows.unstopped import find_unstopped
 from alkstore_core._state.frameworks import call_in, framework_of
+from alkstore_core._store.job_records.cancellation import Cancellation
+from alkstore_core._store.job_records.layout import fan_outs
+from alkstore_core._store.job_records.outcomes import record_cancelled
+from alkstore_core._store.job_records.schedule_runs import save_endings
+from alkstore_core._store.job_records.watches import announce_deleted
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.values import JobState
@@ -24,8 +24,8 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from alkstore_core._store.queues import JobSource
     from alkstore_core._store.records import Records
-    from alkstore_core.queues import JobSource
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 

@@ -5,12 +5,15 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING, Final, cast
 
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.finished import NEVER, as_job
 from alkstore_core._state import keys
 from alkstore_core._state.celery_messages import find_message, rerun_message
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.finished import NEVER, as_job
 from alkstore_core._store.records import ref_of
+from alkstore_core._tasks.enqueuing.producer import NewJob, write_many
+from alkstore_core._tasks.enqueuing.sending import RemoteTask
+from alkstore_core._tasks.enqueuing.stored_options import headers_to_copy, options_in_headers
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.payload import decode_payload, encode_stored
 from alkstore_core.support.names import split_task_queue
@@ -22,15 +25,12 @@ from alkstore_core.support.stored_names import (
     SQL_HEADER,
     UNSET_HEADER,
 )
-from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
-from alkstore_core.tasks._enqueuing.sending import RemoteTask
-from alkstore_core.tasks._enqueuing.stored_options import headers_to_copy, options_in_headers
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from alkstore_core._store.records import Records
-    from alkstore_core.tasks._enqueuing.call_options import CallOptions
+    from alkstore_core._tasks.enqueuing.call_options import CallOptions
     from alkstore_core.values import Job
 
 _INHERITED: Final = (ALERT_HEADER, SCHEDULED_HEADER, SQL_HEADER, UNSET_HEADER)

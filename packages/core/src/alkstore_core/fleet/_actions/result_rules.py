@@ -11,13 +11,13 @@ import re
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, Self
 
 from alkstore_core._store.records import segment
+from alkstore_core._tasks.definition.annotations import ValueCodec, return_codec
+from alkstore_core._tasks.definition.catalog import CATALOGS
+from alkstore_core._tasks.stores.directory import has_store
 from alkstore_core.errors import CodecError
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.stored_names import OPTIONS_PREFIX
-from alkstore_core.tasks._definition.annotations import ValueCodec, return_codec
-from alkstore_core.tasks._definition.catalog import CATALOGS
-from alkstore_core.tasks._stores.directory import has_store
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records

@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Literal
 
-from alkstore_core._job_records import layout
 from alkstore_core._state.chains import later_job
 from alkstore_core._state.waits import locate_waits
+from alkstore_core._store.job_records import layout
+from alkstore_core._tasks.refs.messages import Message
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.tasks._refs.messages import Message
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -18,8 +18,8 @@ from alkstore_core.integers import I64_MAX
 
 if TYPE_CHECKING:
     from alkstore_core._state.consumer_details import ConsumerDetails
+    from alkstore_core._store.store import Store
     from alkstore_core.fleet._streams_api import ConsumerMove
-    from alkstore_core.store import Store
 
 
 async def find_consumer(store: Store, stream: str, name: str) -> ConsumerDetails:

@@ -9,25 +9,25 @@ from attrs import frozen
 
 from alkstore_core._codec.descriptions import add_zones
 from alkstore_core._codec.unset import unset_fields
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.cancellation import Cancellation, django_call_of, precise_now
-from alkstore_core._job_records.conversations import end_conversations
-from alkstore_core._job_records.ids import parent_of, ref_of
-from alkstore_core._job_records.late_cancels import complete_cancels
-from alkstore_core._job_records.logs import renew_logs
-from alkstore_core._job_records.outcomes import (
+from alkstore_core._state.frameworks import call_in
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.cancellation import Cancellation, django_call_of, precise_now
+from alkstore_core._store.job_records.conversations import end_conversations
+from alkstore_core._store.job_records.ids import parent_of, ref_of
+from alkstore_core._store.job_records.late_cancels import complete_cancels
+from alkstore_core._store.job_records.logs import renew_logs
+from alkstore_core._store.job_records.outcomes import (
     STATUS_TTL,
     child_result_records,
     outcome_record,
     wake_callers,
 )
-from alkstore_core._job_records.schedule_runs import is_task_run, open_record
-from alkstore_core._state.frameworks import call_in
+from alkstore_core._store.job_records.schedule_runs import is_task_run, open_record
 from alkstore_core._store.records import PAGE
+from alkstore_core._tasks.definition.unannotated import to_json_by_class
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.fleet._actions.result_rules import ResultRules
 from alkstore_core.payload import decode_payload, encode_stored
-from alkstore_core.tasks._definition.unannotated import to_json_by_class
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records

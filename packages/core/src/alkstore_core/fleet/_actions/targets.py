@@ -6,11 +6,11 @@ import math
 import sys
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.celery_messages import (
     needs_canvas_note,
 )
 from alkstore_core._state.frameworks import call_in, framework_of
+from alkstore_core._store.job_records.finished import as_job
 from alkstore_core._store.records import ref_of
 from alkstore_core.fleet._matching import parent_in
 from alkstore_core.fleet._search import Cursor, Search

@@ -20,9 +20,9 @@ from alkstore_core.overview import overview
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
 
+    from alkstore_core._store.store import Store
     from alkstore_core.fleet._values import WorkerInfo
     from alkstore_core.overview import Overview
-    from alkstore_core.store import Store
 
     Check = Callable[[Scope], Awaitable[list[FleetFinding]]]
 

@@ -7,28 +7,28 @@ from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._display.formatting import age
-from alkstore_core._job_records.run_outcomes import follow_runs, job_keys, since_success
-from alkstore_core._job_records.schedule_runs import queue_schedule
-from alkstore_core._policy.interval import parse_every
 from alkstore_core._state.statistics.setbacks import first_line
 from alkstore_core._state.timetable import timetable_for
+from alkstore_core._store.job_records.run_outcomes import follow_runs, job_keys, since_success
+from alkstore_core._store.job_records.schedule_runs import queue_schedule
 from alkstore_core._store.records import PAGE
+from alkstore_core._tasks.schedules.stored import read_schedules
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.fleet._findings import FleetFinding, Subject, operand
+from alkstore_core.support.policy.interval import parse_every
 from alkstore_core.support.stored_names import (
     DEAD_RUN_PREFIX,
     LAST_RUN_PREFIX,
     QUEUE_SCHEDULE,
     SCHEDULE_PREFIX,
 )
-from alkstore_core.tasks._schedules.stored import read_schedules
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._job_records.run_outcomes import RunDeath
+    from alkstore_core._store.job_records.run_outcomes import RunDeath
+    from alkstore_core._tasks.schedules.stored import Schedule
     from alkstore_core.fleet._checks.scope import Scope
-    from alkstore_core.tasks._schedules.stored import Schedule
 
 IN_A_ROW: Final = 3
 """Fewer deaths may be chance. `worth_following` keeps this many."""

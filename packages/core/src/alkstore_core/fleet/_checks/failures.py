@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from attrs import evolve
 
 from alkstore_core._display.formatting import age, some
-from alkstore_core._job_records.history import CRASHED
 from alkstore_core._state.statistics import minutes
 from alkstore_core._state.statistics.history import read_series
 from alkstore_core._state.statistics.minutes import is_shared, queue_and_task
@@ -22,12 +21,13 @@ from alkstore_core._state.statistics.setbacks import (
     read_examples,
     read_setbacks,
 )
+from alkstore_core._store.job_records.history import CRASHED
+from alkstore_core._store.jobs import EXHAUSTED
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._checks.failure_facts import FAILING_AFTER, Facts, FailingPeriod
 from alkstore_core.fleet._checks.failure_rules import MANY_RETRIES, classify
 from alkstore_core.fleet._checks.snoozes import check_snoozes
 from alkstore_core.fleet._findings import FleetFinding, Subject
-from alkstore_core.jobs import EXHAUSTED
 from alkstore_core.support.names import backing_queue
 from alkstore_core.support.stored_names import WORKER_PREFIX
 

@@ -15,7 +15,7 @@ from alkstore_core.spi._search import DeadErrors
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable, Mapping
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
 
 SAMPLE: Final = 100
 MOST_SEARCHED: Final = 20_000

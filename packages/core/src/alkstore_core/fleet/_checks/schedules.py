@@ -12,6 +12,8 @@ from alkstore_core._display.formatting import age
 from alkstore_core._state import keys
 from alkstore_core._state.last_runs import read_last_runs
 from alkstore_core._store.records import PAGE
+from alkstore_core._tasks.schedules.control import deleted_tasks, scan_schedules
+from alkstore_core._tasks.schedules.stored import read_schedules
 from alkstore_core.fleet._checks.failing_schedules import check_failing
 from alkstore_core.fleet._findings import IF_IT_HANGS, FleetFinding, Subject, operand
 from alkstore_core.support.stored_names import (
@@ -21,15 +23,13 @@ from alkstore_core.support.stored_names import (
     SCHEDULE_PREFIX,
     SKIPPED_PREFIX,
 )
-from alkstore_core.tasks._schedules.control import deleted_tasks, scan_schedules
-from alkstore_core.tasks._schedules.stored import read_schedules
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from alkstore_core._state.task_names import TaskNames
+    from alkstore_core._tasks.schedules.stored import Schedule
     from alkstore_core.fleet._checks.scope import Scope
-    from alkstore_core.tasks._schedules.stored import Schedule
 
 LATE_S: Final = 90
 """How overdue a schedule must be to get a warning. Replacing a killed scheduler can take 60 s."""

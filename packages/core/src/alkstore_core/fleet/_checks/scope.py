@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from collections.abc import Collection
 
     from alkstore_core._store.records import Records
+    from alkstore_core._store.store import Store
     from alkstore_core.overview import Overview, QueueOverview
-    from alkstore_core.store import Store
 
 
 @frozen(kw_only=True)

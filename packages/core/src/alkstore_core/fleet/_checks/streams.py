@@ -20,9 +20,9 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from alkstore_core._state.consumer_details import ConsumerDetails
+    from alkstore_core._store.store import Store
     from alkstore_core.fleet._checks.scope import Scope
     from alkstore_core.overview import Overview
-    from alkstore_core.store import Store
 
 FAILING_AFTER: Final = 3
 """How many failed attempts at one event are reported. Fewer are probably a passing fault."""

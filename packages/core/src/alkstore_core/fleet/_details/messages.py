@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import evolve
 
-from alkstore_core._job_records.conversations import messages_prefix, published_prefix
-from alkstore_core._job_records.history import READ, fields_of
-from alkstore_core._job_records.ids import inbox_of
 from alkstore_core._state.flows.unread import unread_prefix
+from alkstore_core._store.job_records.conversations import messages_prefix, published_prefix
+from alkstore_core._store.job_records.history import READ, fields_of
+from alkstore_core._store.job_records.ids import inbox_of
 from alkstore_core.fleet._details.workflows import preview_of
 from alkstore_core.fleet._values import TimelineEvent
 

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 
 from attrs import evolve
 
-from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.chains import find_latest
 from alkstore_core._state.frameworks import call_in, canvas_of
 from alkstore_core._state.statistics.failures import failures_of
@@ -20,6 +19,7 @@ from alkstore_core._state.status import (
     read_status,
     read_successors,
 )
+from alkstore_core._store.job_records.finished import as_job
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._checks.failure_facts import total_of
 from alkstore_core.fleet._logs import stacks_of
@@ -43,8 +43,8 @@ if TYPE_CHECKING:
     from alkstore_core._state.selection import Selection
     from alkstore_core._state.statistics.history import Totals
     from alkstore_core._store.records import Records
+    from alkstore_core._tasks.schedules.stored import Schedule
     from alkstore_core.spi import FinishedJob
-    from alkstore_core.tasks._schedules.stored import Schedule
     from alkstore_core.values import Job
 
 

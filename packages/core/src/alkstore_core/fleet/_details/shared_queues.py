@@ -19,9 +19,9 @@ from alkstore_core.values import QueueStats
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Collection
 
+    from alkstore_core._store.queues import JobSource
     from alkstore_core._store.records import Records
-    from alkstore_core.queues import JobSource
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.values import Job
 
 MOST_READ: Final = 10_000

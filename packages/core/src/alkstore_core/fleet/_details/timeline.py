@@ -9,16 +9,16 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import evolve
 
-from alkstore_core._job_records.finished import as_job
-from alkstore_core._job_records.history import CHANGE_STATES, CRASHED, short_error
 from alkstore_core._state import keys
 from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
+from alkstore_core._store.job_records.finished import as_job
+from alkstore_core._store.job_records.history import CHANGE_STATES, CRASHED, short_error
+from alkstore_core._store.jobs import EXHAUSTED
 from alkstore_core.fleet._details.messages import message_events
 from alkstore_core.fleet._details.workflows import describe, read_run, read_starts
 from alkstore_core.fleet._values import TimelineEvent
-from alkstore_core.jobs import EXHAUSTED
 from alkstore_core.support.stored_names import (
     ATTEMPT_PART,
     ERROR_PART,
@@ -31,7 +31,7 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from alkstore_core._job_records.history import History
+    from alkstore_core._store.job_records.history import History
     from alkstore_core._store.records import Records
     from alkstore_core.fleet._details.workflows import JobRun
     from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep

@@ -9,7 +9,7 @@ from starlette.datastructures import QueryParams
 from starlette.exceptions import HTTPException
 
 from alkstore_core._display.states import state_label
-from alkstore_core._job_records.ids import digest
+from alkstore_core._store.job_records.ids import digest
 from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
 from alkstore_core.fleet import SearchTimeout

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
-from alkstore_core._job_records.ids import digest, ref_of
+from alkstore_core._store.job_records.ids import digest, ref_of
 from alkstore_core._store.records import Records, record
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.fleet import Fleet
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.web._access import Access, Visit
     from alkstore_core.web._views.jobs import JobPages
 

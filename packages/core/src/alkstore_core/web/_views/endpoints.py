@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._runtime.singleflight import SingleFlight
+from alkstore_core._store.runtime.singleflight import SingleFlight
 from alkstore_core.fleet import Fleet
 
 if TYPE_CHECKING:
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.web._access import Access
     from alkstore_core.web._rendering import Pages
 

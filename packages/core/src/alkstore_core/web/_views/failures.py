@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.values import Job
     from alkstore_core.web._access import Visit
     from alkstore_core.web._params import Source

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import field, frozen
 
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.finished import as_job
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.finished import as_job
 from alkstore_core._store.records import ref_of
 from alkstore_core.fleet._details.branches import signal_of
 from alkstore_core.fleet._details.messages import message_events, read_published

@@ -21,7 +21,7 @@ from alkstore_core.web._rendering import HEADERS
 if TYPE_CHECKING:
     from starlette.requests import Request
 
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.web._access import Visit
     from alkstore_core.web._params import Form
 

@@ -9,10 +9,10 @@ from starlette.exceptions import HTTPException
 from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records
+from alkstore_core._tasks.schedules.control import deleted_tasks
 from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.stored_names import OUTCOME_PART
-from alkstore_core.tasks._schedules.control import deleted_tasks
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from starlette.responses import Response
 
     from alkstore_core._state.last_runs import LastRun
-    from alkstore_core.store import Store
+    from alkstore_core._store.store import Store
     from alkstore_core.web._access import Visit
     from alkstore_core.worker import TaskSchedule
 

@@ -13,13 +13,13 @@ from alkstore_core._state.frameworks import call_in, shown_payload
 from alkstore_core._state.selection import total
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._store.records import OptionalRecords, Records
+from alkstore_core._tasks.schedules.control import deleted_tasks
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._checks.attention import findings_by_worker, needs_attention
 from alkstore_core.fleet._checks.scope import parts_of
 from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.fleet._task_summaries import ORDERS, PERIODS, TEXT_ORDERS, arrange
 from alkstore_core.overview import overview, stream_overview
-from alkstore_core.tasks._schedules.control import deleted_tasks
 from alkstore_core.web import _attention
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.streams import StreamHandle
+    from alkstore_core._store.streams import StreamHandle
     from alkstore_core.values import StreamBounds, StreamEvent
     from alkstore_core.web._access import Visit
 

@@ -3,12 +3,12 @@
 # ruff: noqa: T201 - this is a command.
 import sys
 
+from alkstore_core._consumers.controls import Controls
+from alkstore_core._consumers.dispatch import EventCalls
+from alkstore_core._consumers.following import follow, wait_until_freed
+from alkstore_core._consumers.offsets import Offsets
 from alkstore_core.fleet._actions import consumers as actions
 from alkstore_core.fleet._streams_api import FleetStreams
-from alkstore_core.worker._loop.streams.controls import Controls
-from alkstore_core.worker._loop.streams.dispatch import EventCalls
-from alkstore_core.worker._loop.streams.following import follow, wait_until_freed
-from alkstore_core.worker._loop.streams.offsets import Offsets
 from simulator.conversations.planted import _changed
 from simulator.databases import Memory
 from simulator.simulation import simulate

@@ -7,24 +7,24 @@ import inspect
 import sys
 import textwrap
 
-from alkstore_core._job_records.conversations import end_conversations
-from alkstore_core._job_records.watches import unstopped_child_records
+from alkstore_core._execution.admission.clean_up_gate import CleanUpGate
+from alkstore_core._execution.executor import TaskExecutor
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._state.flows.inboxes import add_messages
 from alkstore_core._state.flows.lookahead import Lookahead
 from alkstore_core._state.flows.unread import report_signals
 from alkstore_core._state.unique import find_holder
-from alkstore_core.tasks._refs.chains import Chain
-from alkstore_core.tasks._refs.keyed_messages import KeyedMessage
-from alkstore_core.worker._loop.jobs.attempts import Attempts
-from alkstore_core.worker._tasks.admission.clean_up_gate import CleanUpGate
-from alkstore_core.worker._tasks.execution.executor import TaskExecutor
-from alkstore_core.worker._tasks.receivers import Receivers
-from alkstore_core.worker._tasks.workflows.engine.clean_ups import Leftovers
-from alkstore_core.worker._tasks.workflows.engine.conversation import Conversation
-from alkstore_core.worker._tasks.workflows.engine.messages import _take
-from alkstore_core.worker._tasks.workflows.strict.dropped_messages import with_dropped
-from alkstore_core.worker._tasks.workflows.strict.past import Past
+from alkstore_core._store.job_records.conversations import end_conversations
+from alkstore_core._store.job_records.watches import unstopped_child_records
+from alkstore_core._tasks.refs.chains import Chain
+from alkstore_core._tasks.refs.keyed_messages import KeyedMessage
+from alkstore_core._worker.jobs.attempts import Attempts
+from alkstore_core._worker.receivers import Receivers
+from alkstore_core._workflows.engine.clean_ups import Leftovers
+from alkstore_core._workflows.engine.conversation import Conversation
+from alkstore_core._workflows.engine.messages import _take
+from alkstore_core._workflows.strict.dropped_messages import with_dropped
+from alkstore_core._workflows.strict.past import Past
 from simulator.databases import Memory
 from simulator.scenarios import generate_burst
 from simulator.simulation import simulate

@@ -12,13 +12,13 @@ from flow_rig import OnMemory, error_of, leftovers, on_memory, redrive, settle, 
 from task_rig import OnEveryEngine, reaches, running
 
 from alkstore_core import App, ChildCounts, Fail, InvalidArgument, TaskFailed, current_job
-from alkstore_core._job_records import layout
-from alkstore_core._job_records.outcomes import child_result_records
 from alkstore_core._state.flows import cancelling, counting, resuming
+from alkstore_core._store.job_records import layout
+from alkstore_core._store.job_records.outcomes import child_result_records
 from alkstore_core._store.records import Records, ref_of
+from alkstore_core._workflows.engine import batch, batch_calls, children
 from alkstore_core.fleet import Fleet
 from alkstore_core.support.stored_names import DEATH_PREFIX
-from alkstore_core.worker._tasks.workflows.engine import batch, batch_calls, children
 from alkstore_mem.testing import drain
 
 

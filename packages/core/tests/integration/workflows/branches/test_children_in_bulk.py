@@ -5,11 +5,11 @@ from flow_rig import on_memory, start
 from task_rig import OnEveryEngine
 
 from alkstore_core import App, ChildCounts, current_job
-from alkstore_core._job_records import layout
 from alkstore_core._state.flows import resuming
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, record
+from alkstore_core._worker.jobs import completer
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._loop.jobs import completer
 from alkstore_mem.testing import drain
 
 

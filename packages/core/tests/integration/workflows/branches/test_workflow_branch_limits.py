@@ -5,8 +5,8 @@ import functools
 import pytest
 from flow_rig import on_memory, redrive
 
-from alkstore_core._job_records import layout
-from alkstore_core.worker._tasks.workflows.engine import workflow as engine
+from alkstore_core._store.job_records import layout
+from alkstore_core._workflows.engine import workflow as engine
 
 
 @pytest.fixture(autouse=True)

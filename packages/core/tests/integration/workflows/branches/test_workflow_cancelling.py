@@ -7,8 +7,8 @@ from flow_rig import leftovers, on_memory, redrive, stored_job
 from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
-from alkstore_core._job_records import layout
 from alkstore_core._state.flows import cancelling
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import current_job

@@ -8,9 +8,9 @@ from flow_rig import on_memory, stored_job
 from task_rig import reaches, running
 from waiting import until
 
+from alkstore_core._workflows.engine.forks import lingering
+from alkstore_core._workflows.engine.run_state import OpenSteps
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._tasks.workflows.engine.forks import lingering
-from alkstore_core.worker._tasks.workflows.engine.run_state import OpenSteps
 
 
 @pytest.fixture

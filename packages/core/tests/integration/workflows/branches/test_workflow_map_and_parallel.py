@@ -12,10 +12,10 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import StopToken
+from alkstore_core._worker import thread_limit
+from alkstore_core._workflows.engine.forks import batching
+from alkstore_core._workflows.engine.run_state import RunState
 from alkstore_core.worker import Fail, current_job
-from alkstore_core.worker._tasks import thread_limit
-from alkstore_core.worker._tasks.workflows.engine.forks import batching
-from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 from alkstore_mem.testing import drain
 
 

@@ -9,7 +9,7 @@ from flow_rig import engine_independent, on_memory, redrive
 
 from alkstore_core import Fail
 from alkstore_core._store.records import Records
-from alkstore_core.worker._tasks.workflows.engine.forks.branches import ForkBranch
+from alkstore_core._workflows.engine.forks.branches import ForkBranch
 
 
 async def rest(job, topic="a"):

@@ -9,8 +9,8 @@ from flow_rig import engine_independent, error_of, redrive, settle, start
 from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
+from alkstore_core._worker import thread_limit
 from alkstore_core.worker import Fail, current_job
-from alkstore_core.worker._tasks import thread_limit
 from alkstore_mem.testing import drain
 
 

@@ -9,15 +9,15 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, DeadJob, current_job
+from alkstore_core._app.supervisor.process import Report
+from alkstore_core._app.supervisor.recovery import recover
+from alkstore_core._execution.worker import TaskWorker
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
-from alkstore_core._supervisor.process import Report
-from alkstore_core._supervisor.recovery import recover
+from alkstore_core._worker.jobs import deaths
+from alkstore_core._worker.jobs.loop import ALERTS_S
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import TaskCancelled, TaskFailed
-from alkstore_core.worker._loop.jobs import deaths
-from alkstore_core.worker._loop.jobs.loop import ALERTS_S
-from alkstore_core.worker._tasks.worker import TaskWorker
 from alkstore_mem.testing import drain
 
 DAY = 86_400

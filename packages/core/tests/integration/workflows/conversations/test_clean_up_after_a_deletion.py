@@ -13,9 +13,9 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import App, current_job, open_store
-from alkstore_core._job_records.cancellation import Cancellation
-from alkstore_core._job_records.clean_ups import claim_leases, clean_up_jobs, clean_up_key
-from alkstore_core._job_records.watches import delete
+from alkstore_core._store.job_records.cancellation import Cancellation
+from alkstore_core._store.job_records.clean_ups import claim_leases, clean_up_jobs, clean_up_key
+from alkstore_core._store.job_records.watches import delete
 from alkstore_core._store.records import Records
 from alkstore_core.support.stored_names import INBOX_HEADER, UNDOES_HEADER
 from alkstore_mem.testing import drain

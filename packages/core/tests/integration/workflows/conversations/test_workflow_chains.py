@@ -18,14 +18,14 @@ from alkstore_core import (
     TaskFailed,
     current_job,
 )
+from alkstore_core._execution import coordinator
 from alkstore_core._state import chains, keys
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._state.status import cancelled_refs
 from alkstore_core._store.records import Records
+from alkstore_core._tasks.refs import waiters
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import RecordWrite
-from alkstore_core.tasks._refs import waiters
-from alkstore_core.worker._tasks import coordinator
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain, eager
 

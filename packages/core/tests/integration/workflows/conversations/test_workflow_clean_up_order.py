@@ -12,18 +12,18 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, TaskCancelled, current_job
-from alkstore_core._job_records.clean_ups import replacement, undone_by
+from alkstore_core._execution.admission import clean_up_gate
+from alkstore_core._execution.drain import handler_route
 from alkstore_core._state import keys
 from alkstore_core._state.flows import unstopped
 from alkstore_core._state.flows.releasing import is_released
 from alkstore_core._state.status import cancel
+from alkstore_core._store.job_records.clean_ups import replacement, undone_by
 from alkstore_core._store.records import Records, ref_of
+from alkstore_core._worker.state import Run
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._checks.attention import needs_attention
 from alkstore_core.overview import overview
-from alkstore_core.worker._loop.state import Run
-from alkstore_core.worker._tasks.admission import clean_up_gate
-from alkstore_core.worker._tasks.drain import handler_route
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

@@ -12,8 +12,8 @@ from waiting import until
 from alkstore_core import Fail, Snooze
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
+from alkstore_core._workflows.engine import conversation
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._tasks.workflows.engine import conversation
 from alkstore_mem.testing import drain, eager
 
 

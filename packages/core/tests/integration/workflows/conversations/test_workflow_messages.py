@@ -16,9 +16,9 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, Fail, InvalidArgument, current_job
-from alkstore_core._job_records import layout
 from alkstore_core._state.flows import inboxes
 from alkstore_core._state.flows.unread import discard_message
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Claim

@@ -9,8 +9,8 @@ from task_rig import running
 
 from alkstore_core import App, CodecError, ResultUnavailable, current_job
 from alkstore_core._store.records import Records
-from alkstore_core.tasks._refs import waiters
-from alkstore_core.worker._tasks.workflows.engine import conversation
+from alkstore_core._tasks.refs import waiters
+from alkstore_core._workflows.engine import conversation
 from alkstore_mem.testing import drain
 
 

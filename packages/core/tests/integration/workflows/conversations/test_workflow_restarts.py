@@ -10,8 +10,8 @@ from alkstore_core import App, current_job
 from alkstore_core._state.flows import unread
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
+from alkstore_core._workflows.watcher import Watcher
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._tasks.workflows.watcher import Watcher
 from alkstore_mem.testing import drain
 
 

@@ -8,9 +8,9 @@ from flow_rig import engine_independent, on_memory, stored_job
 from task_rig import reaches, running
 
 from alkstore_core import App, Fail, current_job
+from alkstore_core._execution.follow_ups import Successor
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
-from alkstore_core.worker._tasks.execution.follow_ups import Successor
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

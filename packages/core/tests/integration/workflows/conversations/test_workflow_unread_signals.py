@@ -9,11 +9,11 @@ from deployment_rig import assert_held
 from flow_rig import engine_independent, on_memory
 
 from alkstore_core import CodecError
+from alkstore_core._execution import executor
 from alkstore_core._store.records import Records
+from alkstore_core._tasks.refs.signals import Signal
+from alkstore_core._workflows.engine import unread_signals
 from alkstore_core.fleet import Fleet
-from alkstore_core.tasks._refs.signals import Signal
-from alkstore_core.worker._tasks.execution import executor
-from alkstore_core.worker._tasks.workflows.engine import unread_signals
 from alkstore_mem.testing import drain
 
 

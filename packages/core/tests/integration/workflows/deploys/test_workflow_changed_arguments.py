@@ -9,8 +9,8 @@ from deployment_rig import assert_held
 from flow_rig import on_memory
 
 from alkstore_core import App
-from alkstore_core._job_records import layout
 from alkstore_core._state.keys import digest
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_mem.testing import drain

@@ -14,9 +14,9 @@ from waiting import until
 from alkstore_core import App, current_job
 from alkstore_core._state.waits import locate_waits
 from alkstore_core._store.records import Records, record
+from alkstore_core._workflows.deploy_checks import begin_checks
+from alkstore_core._workflows.deploys import Deploys
 from alkstore_core.worker import DeadJob, Snooze
-from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
-from alkstore_core.worker._tasks.workflows.deploys import Deploys
 from alkstore_mem.testing import drain
 
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)

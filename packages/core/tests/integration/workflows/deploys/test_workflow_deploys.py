@@ -15,10 +15,10 @@ from waiting import until
 
 from alkstore_core import App, DatabaseError, current_job
 from alkstore_core._store.records import Records, record
+from alkstore_core._workflows import deploys, listings, versions
 from alkstore_core.fleet import Fleet
 from alkstore_core.support.stored_names import WAITS_LISTED_KEY
 from alkstore_core.worker import WorkflowHeld
-from alkstore_core.worker._tasks.workflows import deploys, listings, versions
 from alkstore_mem.testing import drain
 
 

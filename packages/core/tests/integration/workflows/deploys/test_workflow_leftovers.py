@@ -11,8 +11,8 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import Fail
-from alkstore_core._job_records.clean_ups import clean_up_key
 from alkstore_core._state.flows.unread import KEEP_S, unread_prefix
+from alkstore_core._store.job_records.clean_ups import clean_up_key
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 

@@ -6,7 +6,7 @@ import pytest
 from flow_rig import engine_independent, settle, start
 from task_rig import OnEveryEngine
 
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, record
 
 

@@ -14,8 +14,8 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import App, TxHandle
-from alkstore_core.worker._tasks.workflows.engine import workflow as engine
-from alkstore_core.worker._tasks.workflows.engine.forks import items
+from alkstore_core._workflows.engine import workflow as engine
+from alkstore_core._workflows.engine.forks import items
 
 pytestmark = on_memory
 

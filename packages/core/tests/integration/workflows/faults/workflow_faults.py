@@ -17,12 +17,12 @@ from workflow_world import HOUR, World
 
 from alkstore_core._attempts.decision import Cause
 from alkstore_core._attempts.exceptions import ClaimLost, Parked, Suspended
+from alkstore_core._execution.drain import Drain
+from alkstore_core._workflows.engine import steps
+from alkstore_core._workflows.engine.checkpoint import Checkpoint
+from alkstore_core._workflows.engine.current import inside
+from alkstore_core._workflows.engine.workflow import Workflow
 from alkstore_core.worker import Outcome
-from alkstore_core.worker._tasks.drain import Drain
-from alkstore_core.worker._tasks.workflows.engine import steps
-from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-from alkstore_core.worker._tasks.workflows.engine.current import inside
-from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
 
 READS = {"read", "read_records", "<lambda>"}
 """The names of the functions that `Checkpoint.on_store` gets and that write nothing."""

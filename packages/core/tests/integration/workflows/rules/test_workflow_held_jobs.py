@@ -10,9 +10,9 @@ from deployment_rig import assert_held
 from flow_rig import engine_independent, stored_job
 
 from alkstore_core._store.records import Records
+from alkstore_core._workflows import versions
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Fail, Snooze, WorkflowHeld
-from alkstore_core.worker._tasks.workflows import versions
 from alkstore_mem.testing import drain, eager
 
 pytestmark = pytest.mark.interpreter

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from alkstore_core.worker._tasks.workflows.strict.locations import is_called_by_application, place
+from alkstore_core._workflows.strict.locations import is_called_by_application, place
 
 INSTALLED = sysconfig.get_path("purelib")
 
@@ -22,7 +22,7 @@ def flow():
 
 flow.__module__ = "shop.flows"
 OWN, LOCAL, LIBRARY = frame("shop.mail"), frame("script", "/app"), frame("httpx.client")
-HOOK, CORE = frame("asyncio.tasks"), frame("alkstore_core.store", "/checkout")
+HOOK, CORE = frame("asyncio.tasks"), frame("alkstore_core._store.store", "/checkout")
 
 
 @pytest.mark.parametrize(

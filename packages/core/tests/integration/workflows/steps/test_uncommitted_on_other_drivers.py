@@ -11,7 +11,7 @@ from sqlalchemy.exc import DBAPIError
 from sqlalchemy.orm import Session
 from task_rig import reaches, running, url_for
 
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, record
 from alkstore_core.worker import App, current_job
 

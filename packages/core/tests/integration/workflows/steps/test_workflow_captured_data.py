@@ -14,12 +14,12 @@ import pytest
 from deployment_rig import assert_held
 from flow_rig import on_memory
 
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, record
+from alkstore_core._workflows.engine.checkpoint import Checkpoint
+from alkstore_core._workflows.engine.forks import checkpoints
+from alkstore_core._workflows.strict import captured
 from alkstore_core.worker import App, Fail, TaskFailed, current_job
-from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-from alkstore_core.worker._tasks.workflows.engine.forks import checkpoints
-from alkstore_core.worker._tasks.workflows.strict import captured
 from alkstore_mem.testing import drain
 
 pytestmark = on_memory

@@ -10,8 +10,8 @@ from flow_rig import on_memory
 from task_rig import running
 
 from alkstore_core._store.records import PAGE, PREVIEW_LENGTH, Records, record
+from alkstore_core._workflows.strict.saved_steps import SavedSteps
 from alkstore_core.worker import App, Snooze, TaskFailed, current_job
-from alkstore_core.worker._tasks.workflows.strict.saved_steps import SavedSteps
 
 
 @dataclass

@@ -13,7 +13,7 @@ from flow_rig import on_memory
 
 from alkstore_core._codec.descriptions import add_zones
 from alkstore_core._codec.unset import restore_unset, unset_fields
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, current_job

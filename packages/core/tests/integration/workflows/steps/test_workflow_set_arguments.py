@@ -17,11 +17,11 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, Retry, current_job
-from alkstore_core._job_records import layout
+from alkstore_core._execution.attempt import TaskAttempt
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records
-from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
-from alkstore_core.worker._tasks.workflows.engine.replayed_sets import SavedSets
-from alkstore_core.worker._tasks.workflows.engine.set_arguments import MAX_RECORDS
+from alkstore_core._workflows.engine.replayed_sets import SavedSets
+from alkstore_core._workflows.engine.set_arguments import MAX_RECORDS
 from alkstore_mem.testing import drain
 
 WORDS = {f"user{number}" for number in range(16)}

@@ -15,11 +15,11 @@ from task_rig import OnEveryEngine, running
 from waiting import until
 
 from alkstore_core import DatabaseError, ManualClock
-from alkstore_core._process.timers import Backoff
+from alkstore_core._store.process.timers import Backoff
 from alkstore_core._store.records import Records
+from alkstore_core._workflows.engine import checkpoint
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, Fail, current_job
-from alkstore_core.worker._tasks.workflows.engine import checkpoint
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

@@ -9,8 +9,8 @@ import pytest
 from join_clients import connect
 from sqlalchemy import create_engine, orm, text
 
+from alkstore_core._workflows.strict import writes
 from alkstore_core.worker import App, WorkflowHeld, current_job
-from alkstore_core.worker._tasks.workflows.strict import writes
 from alkstore_mem.testing import drain
 from alkstore_sqlite import prepare_engine
 

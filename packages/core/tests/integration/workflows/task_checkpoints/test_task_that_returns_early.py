@@ -10,8 +10,8 @@ from waiting import until
 
 from alkstore_core import App, Fail, current_job
 from alkstore_core._store.records import Records
+from alkstore_core._worker.checkpointing import CheckpointingTasks
 from alkstore_core.support.stored_names import CHECKPOINTING_PREFIX
-from alkstore_core.worker._tasks.checkpointing import CheckpointingTasks
 from alkstore_mem.testing import drain
 
 

@@ -16,8 +16,8 @@ from deployment_rig import assert_held
 from flow_rig import on_memory
 
 from alkstore_core._codec.zones import describe_zones, restore_zones
-from alkstore_core._job_records import layout
-from alkstore_core.worker._tasks.workflows.engine import signal_defaults
+from alkstore_core._store.job_records import layout
+from alkstore_core._workflows.engine import signal_defaults
 
 BERLIN = ZoneInfo("Europe/Berlin")
 WINTER = datetime(2027, 1, 15, 12, tzinfo=BERLIN)

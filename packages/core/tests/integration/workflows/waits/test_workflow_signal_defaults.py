@@ -13,10 +13,10 @@ import pytest
 from deployment_rig import assert_held
 from flow_rig import engine_independent, on_memory
 
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records, record
-from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+from alkstore_core._workflows.engine.checkpoint import Checkpoint
+from alkstore_core._workflows.engine.run_state import RunState
 
 
 class Payment(pydantic.BaseModel):

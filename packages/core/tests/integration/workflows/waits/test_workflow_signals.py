@@ -21,11 +21,11 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import CodecError, InvalidArgument
-from alkstore_core._job_records import layout
+from alkstore_core._store.job_records import layout
 from alkstore_core._store.records import Records
+from alkstore_core._workflows import watcher
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import Fail, WorkflowHeld, current_job
-from alkstore_core.worker._tasks.workflows import watcher
 from alkstore_mem.testing import drain
 
 

@@ -11,10 +11,10 @@ from django.test import TestCase, TransactionTestCase
 from shop.api import exceptions
 
 from alkstore_core import InvalidArgument, ManualClock
+from alkstore_core._tasks.enqueuing import idempotency
 from alkstore_core.django import app
 from alkstore_core.django._settings import database_url
 from alkstore_core.sync import SyncStore
-from alkstore_core.tasks._enqueuing import idempotency
 from alkstore_mem import MemStore
 from alkstore_mem.testing import assert_enqueued, drain
 from regions.models import sales

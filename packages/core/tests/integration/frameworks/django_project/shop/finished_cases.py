@@ -3,9 +3,9 @@
 from django.db import connection
 from django.test import TestCase
 
+from alkstore_core._tasks.stores.stores import call_sync
 from alkstore_core.django import app
 from alkstore_core.fleet import Fleet
-from alkstore_core.tasks._stores.stores import call_sync
 from alkstore_mem.testing import drain
 from shop.jobs import add
 

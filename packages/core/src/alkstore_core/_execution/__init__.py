@@ -1,0 +1,1 @@
+"""Admit, run and schedule the jobs of tasks."""

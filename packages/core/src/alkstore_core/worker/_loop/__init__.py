@@ -1,1 +1,0 @@
-"""Claim, start and complete any job, and consume streams."""

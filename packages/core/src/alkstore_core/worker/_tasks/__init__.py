@@ -1,1 +1,0 @@
-"""Run tasks and workflows on the worker loop."""

@@ -1,1 +1,0 @@
-"""Call a task's function for one attempt."""
