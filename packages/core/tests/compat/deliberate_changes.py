@@ -49,8 +49,8 @@ CHANGES = [
     ),
     Change(
         "django",
-        (r"loggers: lost \S+\._",),
-        "Loggers are no longer named after private modules.",
+        (r"loggers: lost \S+\._", r"loggers: lost alkstore_core\.sql\."),
+        "Loggers are named after areas, and no longer after internal modules.",
     ),
 ]
 

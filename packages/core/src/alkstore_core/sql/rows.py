@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
     Row = Sequence[Any]
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_core.sql")
 
 _STATES = {
     "ready": JobState.PENDING,

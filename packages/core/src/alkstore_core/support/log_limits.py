@@ -13,7 +13,7 @@ LOGGERS: Final = (
         f"alkstore_core.{name}"
         for name in (
             *("cli", "django", "django.status_page", "otel", "payload", "prometheus", "queues"),
-            *("scheduler", "sql.ops.schedules", "sql.rows", "streams", "web", "worker"),
+            *("scheduler", "sql", "streams", "web", "worker"),
             *("worker.fleet", "worker.jobs", "worker.streams", "worker.supervisor", "worker.tasks"),
         )
     ),

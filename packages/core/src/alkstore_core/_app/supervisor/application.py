@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from alkstore_core._store.store import Store
     from alkstore_core._worker.runner import Runner
 
-_log = logging.getLogger("alkstore_core.cli")
+_log = logging.getLogger("alkstore_core.worker.supervisor")
 
 _IMPORTED_FIRST = ("difflib", "mmap", "secrets", "statistics")
 """Standard modules that are needed later, and which a project's own files must not shadow."""

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_log = logging.getLogger("alkstore_core.cli")
+_log = logging.getLogger("alkstore_core.worker.supervisor")
 
 
 async def serve(

@@ -38,7 +38,7 @@ OPEN_WAIT_S: Final = 5.0
 
 _STORE_SCHEMA: Final = re.compile(r"(?<=[?&])store_schema=[^&]*&|[?&]store_schema=[^&]*$")
 
-_log = logging.getLogger("alkstore_core.worker")
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 _directories: Final[weakref.WeakSet[Shards]] = weakref.WeakSet()
 
