@@ -103,10 +103,12 @@ class History:
         self._note_records(worker, method, args, answer)
         if method in {"claim_many", "claim_ahead"}:
             self._note_claims(worker, answer.jobs, is_ahead=method == "claim_ahead")
-        if method == "settle" and args[0] and (successors := args[0][0].successors):
-            self._note_claims(worker, successors.jobs, is_ahead=False)
-            for row in successors.jobs:
-                self.note(f"{worker} takes the successor {self.jobs.get(row.headers[REF_HEADER])}")
+        if method == "settle" and args[0] and (next_jobs := args[0][0].next_jobs):
+            self._note_claims(worker, next_jobs.jobs, is_ahead=False)
+            for row in next_jobs.jobs:
+                self.note(
+                    f"{worker} takes its group's next job, {self.jobs.get(row.headers[REF_HEADER])}"
+                )
         for each in args[0] if method == "settle" else ():
             if (claim := worker.claims.pop(each.claim[:2], None)) and claim.is_lost:
                 claim.lost_settlement = each

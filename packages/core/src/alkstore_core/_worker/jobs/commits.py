@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from alkstore_core._worker.jobs.settlements import Batch
     from alkstore_core._worker.state import Run
     from alkstore_core.spi import Settlement
-    from alkstore_core.spi._settlements import Successors
+    from alkstore_core.spi._settlements import NextJobs
 
 _log = logging.getLogger(LOOP_LOGGER)
 
@@ -47,13 +47,13 @@ async def commit(records: Records, batch: Batch) -> int:
     return await (await records.writer()).settle(settlements, wake=topics)
 
 
-async def commit_and_claim(records: Records, batch: Batch, successors: Successors) -> int:
+async def commit_and_claim(records: Records, batch: Batch, next_jobs: NextJobs) -> int:
     """Like `commit`, but let the engine claim the jobs that the outcomes resume."""
-    claiming = {run: each._replace(successors=successors) for run, each in batch.items()}
+    claiming = {run: each._replace(next_jobs=next_jobs) for run, each in batch.items()}
     try:
         return await commit(records, claiming)
     except BaseException:
-        successors.jobs = ()
+        next_jobs.jobs = ()
         raise
 
 

@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core._worker.state import Run
     from alkstore_core.spi import RecordWrite, WaitEnd
-    from alkstore_core.spi._settlements import Successors
+    from alkstore_core.spi._settlements import NextJobs
     from alkstore_core.support.logs import Events
 
 REFUND_PAUSES: Final = (0.0, 0.1, 0.3)
@@ -216,9 +216,9 @@ class Completer:
             del others[run]
         return batch
 
-    async def save_and_claim(self, batch: Batch, successors: Successors) -> None:
+    async def save_and_claim(self, batch: Batch, next_jobs: NextJobs) -> None:
         """Commit outcomes and claim the jobs that they resume. `flush` retries without claiming."""
-        await self._save(batch, successors)
+        await self._save(batch, next_jobs)
 
     async def release_now(self, runs: list[Run]) -> None:
         """Release jobs that have not started, and wait for the database to answer."""
@@ -318,11 +318,11 @@ class Completer:
             self._backoff.reset()
             self._outage.recovered()
 
-    async def _save(self, batch: Batch, successors: Successors | None = None) -> bool:
+    async def _save(self, batch: Batch, next_jobs: NextJobs | None = None) -> bool:
         """Commit a batch of releases, or of other outcomes. Return false after an error."""
         is_release = next(iter(batch.values())).action == "release"
         try:
-            await (self._release(batch) if is_release else self._settle(batch, successors))
+            await (self._release(batch) if is_release else self._settle(batch, next_jobs))
         except LostCommitsError:
             return await self._replace_lost(batch)
         except BaseException as error:  # noqa: BLE001 - retried, or raised again.
@@ -339,12 +339,12 @@ class Completer:
             self.add(run, outcome_after_loss(run))
         return not batch or await self._save(batch)
 
-    async def _commit(self, batch: Batch, successors: Successors | None = None) -> int:
+    async def _commit(self, batch: Batch, next_jobs: NextJobs | None = None) -> int:
         """Commit outcomes. A retry leaves out their logs, which may have caused the failure."""
         attached = {} if next(iter(batch)) in self._unsaved else await self.logs.attach(batch)
         whole = batch | attached
-        if successors:
-            live = await commit_and_claim(self._records, whole, successors)
+        if next_jobs:
+            live = await commit_and_claim(self._records, whole, next_jobs)
         else:
             live = await commit(self._records, whole)
         if live < len(batch):
@@ -352,14 +352,14 @@ class Completer:
         self.logs.saved(batch, attached)
         return live
 
-    async def _settle(self, batch: Batch, successors: Successors | None) -> None:
+    async def _settle(self, batch: Batch, next_jobs: NextJobs | None) -> None:
         # Skip this in `drain`, which does not check every queue for unreported deaths.
         if self.retries:
             await drop_reports_of_cancelled(self._records, batch)
         unsettled = {run: each for run, each in batch.items() if not run.handle.settled}
         await drop_unsupported_records(self._records, unsettled)
         share_parent_watches(unsettled)
-        live = await self._commit(unsettled, successors) if unsettled else 0
+        live = await self._commit(unsettled, next_jobs) if unsettled else 0
         await log_deaths(self._records, unsettled, live)
         for run in batch:
             run.handle.mark_settled()
@@ -367,7 +367,7 @@ class Completer:
         deleted = acked if live == len(unsettled) else []
         late, is_retry = len(batch) - live, next(iter(batch)) in self._unsaved
         resumed = [end for run in deleted if (end := batch[run].resumes)]
-        claimed = {job.id for job in successors.jobs} if successors else ()
+        claimed = {job.id for job in next_jobs.jobs} if next_jobs else ()
         written = _records_of(unsettled)
         self._finish(Committed(list(batch), deleted, written, late, resumed, claimed))
         self._log_late(late, batch, is_retry=is_retry)

@@ -155,7 +155,7 @@ class Dispatcher:
             seat.begin_claim()
         try:
             if resuming:
-                runs = await self._intake.claim_successors(resuming, self._store.mark())
+                runs = await self._intake.claim_next_jobs(resuming, self._store.mark())
             else:
                 runs = await self._intake.claim(self.budget.left, self._store.mark())
             admission = self._prefetched.admission

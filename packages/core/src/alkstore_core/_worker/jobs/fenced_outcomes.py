@@ -49,7 +49,7 @@ async def settle(
     # Nothing has been written, either because of a new epoch or because all claims have ended.
     async with transaction_with_epoch(records) as (session, epoch):
         kept = [
-            each._replace(epoch=None, successors=None)
+            each._replace(epoch=None, next_jobs=None)
             for each, basis in zip(outcomes, bases, strict=True)
             if basis is None or await _may_save(each, basis, session, epoch)
         ]

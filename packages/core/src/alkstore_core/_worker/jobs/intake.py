@@ -15,7 +15,7 @@ from alkstore_core._worker.jobs.prefetch import Plan
 from alkstore_core._worker.state import Route, Run
 from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Claimed, Share
-from alkstore_core.spi._settlements import Successors
+from alkstore_core.spi._settlements import NextJobs
 from alkstore_core.support.logs import LOOP_LOGGER, job_event, source
 from alkstore_core.support.outages import OutageLog
 
@@ -76,7 +76,7 @@ class Intake:
         """
         self._woken: set[Route] = set()
         """The queues that were notified of new jobs after the last claim query was sent."""
-        self._left_room = self._took_successors = False
+        self._left_room = self._took_next_jobs = False
         self._emptied: dict[Route, asyncio.Event] = {}
         self.routes: dict[str, Route] = {}
         self.executors: dict[Executor, None] = {}
@@ -189,16 +189,16 @@ class Intake:
 
         batch = self._completer.take_resuming(qualifies, min(self._free(), most))
         if batch:
-            self._took_successors, self._left_room = True, False
+            self._took_next_jobs, self._left_room = True, False
         return batch
 
     def owes_claim(self) -> bool:
-        """Return whether to claim before any more outcomes are saved, after taking successors.
+        """Return whether to claim before any more outcomes are saved, after taking next jobs.
 
         A woken queue is often empty. If a claim shows that, the groups can keep their shortcut.
         """
-        if is_owed := self._took_successors and self.has_backlog():
-            self._took_successors = False
+        if is_owed := self._took_next_jobs and self.has_backlog():
+            self._took_next_jobs = False
         return is_owed
 
     async def claim(self, most: int, claimed_at: float) -> list[Run]:
@@ -211,14 +211,14 @@ class Intake:
         """
         return await self._claim(Plan(self._shares(most)), claimed_at)
 
-    async def claim_successors(self, resuming: Batch, claimed_at: float) -> list[Run]:
+    async def claim_next_jobs(self, resuming: Batch, claimed_at: float) -> list[Run]:
         """Save the result of `take_resuming`, and return the jobs that its commit has claimed."""
         runtime, isolation, epoch = self._runtime, self._isolation, next(iter(resuming)).epoch
-        successors = Successors(self._worker_id, self._slots.claim_bytes // len(resuming))
+        next_jobs = NextJobs(self._worker_id, self._slots.claim_bytes // len(resuming))
 
         async def save() -> Claimed:
-            await self._completer.save_and_claim(resuming, successors)
-            return Claimed(list(successors.jobs), ())
+            await self._completer.save_and_claim(resuming, next_jobs)
+            return Claimed(list(next_jobs.jobs), ())
 
         isolation.not_claiming.clear()
         try:

@@ -436,7 +436,7 @@ class Loop(Runner):
         if self._prefetched.returning:
             self._prefetched.returning.difference_update(batch.runs)
         self._prefetched.admission.committed(batch)
-        # Without notifications, only a claim can find an urgent job in a successor's queue.
+        # Without notifications, only a claim can find an urgent job in the queue of such a job.
         signals = self._records.runtime.engine.signals
         claimed = () if isinstance(signals, MayPoll) and signals.is_polling else batch.claimed
         for each in batch.resumed:

@@ -14,7 +14,7 @@ from alkstore_core._worker.jobs.slots import Slots
 from alkstore_core.fleet import Fleet
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import FollowUp, Topic
-from alkstore_core.spi._settlements import Successors
+from alkstore_core.spi._settlements import NextJobs
 from alkstore_core.worker import App
 
 on_sqlite = pytest.mark.parametrize("url", ["sqlite"], indirect=True)
@@ -23,13 +23,13 @@ JOBS = 30
 
 @pytest.fixture
 def claimed(monkeypatch):
-    """The jobs that commits have claimed as successors. Every task counts as quick."""
+    """The jobs that commits have claimed as their groups' next jobs. Every task counts as quick."""
     jobs, commit = [], commits.commit
 
     async def recording(records, batch):
         live = await commit(records, batch)
-        if successors := next(iter(batch.values())).successors:
-            jobs.extend(successors.jobs)
+        if next_jobs := next(iter(batch.values())).next_jobs:
+            jobs.extend(next_jobs.jobs)
         return live
 
     monkeypatch.setattr(commits, "commit", recording)
@@ -61,12 +61,12 @@ async def backlog(app, hook=None, **options):
 
 @on_sql
 async def test_the_engine_returns_the_job_as_it_is_stored(store):
-    """The successor is claimed like any job, and keeps its age."""
+    """The next job is claimed like any job, and keeps its age."""
     rig = Rig(store)
     _, second = await rig.start({}, {})
-    successors = Successors("me", 1000)
-    await rig.settle((await rig.ack())._replace(successors=successors))
-    (job,) = successors.jobs
+    next_jobs = NextJobs("me", 1000)
+    await rig.settle((await rig.ack())._replace(next_jobs=next_jobs))
+    (job,) = next_jobs.jobs
     assert job == await store.queue("work").get_job(job.id)
     assert job.id == (await stored_job(store, second)).id
     assert (job.state, job.worker_id, job.attempts) == (JobState.PROCESSING, "me", 1)
@@ -79,9 +79,9 @@ async def test_a_job_that_may_not_be_prefetched_only_becomes_ready(store, option
     """It has too few attempts or too many bytes."""
     rig = Rig(store)
     await rig.start({}, options)
-    ack, successors = await rig.ack(), Successors("me", max_bytes)
-    await rig.settle(ack._replace(successors=successors))
-    assert (list(successors.jobs), (await store.queue("work").stats()).ready) == ([], 1)
+    ack, next_jobs = await rig.ack(), NextJobs("me", max_bytes)
+    await rig.settle(ack._replace(next_jobs=next_jobs))
+    assert (list(next_jobs.jobs), (await store.queue("work").stats()).ready) == ([], 1)
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
@@ -90,9 +90,7 @@ async def test_workers_are_notified_of_a_job_that_is_left_ready(store, monkeypat
     """Only a job that the commit has claimed needs no notification."""
     rig = Rig(store)
     await rig.start({}, {})
-    ack = (await rig.ack())._replace(
-        successors=Successors("me", 1 if cause == "too large" else 1000)
-    )
+    ack = (await rig.ack())._replace(next_jobs=NextJobs("me", 1 if cause == "too large" else 1000))
     if cause == "follow-up job":
         unset = dict.fromkeys(("delay", "run_at", "expires", "dead_letter_retention_s", "headers"))
         spec = JobSpec(
@@ -111,24 +109,24 @@ async def test_a_job_whose_wait_has_changed_is_not_claimed(store):
     """The worker's read of the line is out of date, so only a check of the group may release it."""
     rig = Rig(store)
     await rig.start({}, {})
-    ack, successors = await rig.ack(), Successors("me", 1000)
-    await rig.settle(ack._replace(resumes=ack.resumes._replace(until=1), successors=successors))
-    assert list(successors.jobs) == []
+    ack, next_jobs = await rig.ack(), NextJobs("me", 1000)
+    await rig.settle(ack._replace(resumes=ack.resumes._replace(until=1), next_jobs=next_jobs))
+    assert list(next_jobs.jobs) == []
 
 
 @on_sql
-async def test_an_expired_claim_takes_no_successor(store, clock):
+async def test_an_expired_claim_takes_no_next_job(store, clock):
     """The first job will run again, so the second keeps waiting."""
     rig = Rig(store)
     _, second = await rig.start({}, {})
-    ack, successors = await rig.ack(), Successors("me", 1000)
+    ack, next_jobs = await rig.ack(), NextJobs("me", 1000)
     await clock.advance(3600)
-    assert not await rig.settle(ack._replace(successors=successors))
-    assert (list(successors.jobs), (await stored_job(store, second)).attempts) == ([], 0)
+    assert not await rig.settle(ack._replace(next_jobs=next_jobs))
+    assert (list(next_jobs.jobs), (await stored_job(store, second)).attempts) == ([], 0)
 
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres", "pgbouncer"], indirect=True)
-async def test_a_worker_runs_successors_once_and_in_order(store, claimed, monkeypatch):
+async def test_a_worker_runs_next_jobs_once_and_in_order(store, claimed, monkeypatch):
     """Most jobs of a backlog need no claim of their own. Each is fenced against a failover."""
     epochs, take = set(), Slots.take
     monkeypatch.setattr(Slots, "take", lambda slots, run: epochs.add(run.epoch) or take(slots, run))
@@ -143,9 +141,7 @@ async def test_a_worker_runs_successors_once_and_in_order(store, claimed, monkey
 
 @on_sqlite
 @pytest.mark.parametrize("cause", ["prefetch=False", "slow task", "task limit"])
-async def test_successors_follow_the_rules_of_prefetching(
-    store, clock, claimed, monkeypatch, cause
-):
+async def test_next_jobs_follow_the_rules_of_prefetching(store, clock, claimed, monkeypatch, cause):
     """Where a job would not be prefetched, it waits for its turn in the queue."""
     monkeypatch.setattr(prefetch, "QUICK_S", 0.05)
     hook = (lambda _: clock.advance(1)) if cause == "slow task" else None
@@ -180,7 +176,7 @@ async def test_a_busy_group_does_not_keep_the_only_slot(store, claimed, intakes)
 
 @on_sqlite
 @pytest.mark.parametrize("cause", ["paused", "not served"])
-async def test_a_successor_in_a_closed_queue_is_not_claimed(
+async def test_a_next_job_in_a_closed_queue_is_not_claimed(
     store, claimed, intakes, monkeypatch, cause
 ):
     """The group stops at that job, which stays ready."""
@@ -201,17 +197,17 @@ async def test_a_successor_in_a_closed_queue_is_not_claimed(
 
 
 @on_sqlite
-async def test_a_failed_commit_starts_no_successor(store, claimed, monkeypatch):
+async def test_a_failed_commit_starts_no_next_job(store, claimed, monkeypatch):
     """The engine has listed the jobs, but its commit fails. The retry claims nothing."""
     commit, failed = commits.commit, []
 
     async def fail_once(records, batch):
         (run, each), *_ = batch.items()
-        if each.successors and not failed:
+        if each.next_jobs and not failed:
             failed.append(run.job)
-            each.successors.jobs = [run.job]
+            each.next_jobs.jobs = [run.job]
             raise DatabaseError("the disk is full")
-        assert run.job not in failed or each.successors is None
+        assert run.job not in failed or each.next_jobs is None
         return await commit(records, batch)
 
     monkeypatch.setattr(commits, "commit", fail_once)
@@ -223,7 +219,7 @@ async def test_a_failed_commit_starts_no_successor(store, claimed, monkeypatch):
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
 async def test_a_worker_that_polls_looks_for_urgent_jobs(store, claimed, monkeypatch):
-    """No notification arrives behind a pooler, so the worker claims between two successors."""
+    """No notification arrives behind a pooler, so the worker claims after each job."""
     app, session = App(store), store._runtime.session()
     monkeypatch.setattr(type(store._runtime.engine.signals), "is_polling", True)
 
@@ -247,7 +243,7 @@ async def test_a_worker_that_polls_looks_for_urgent_jobs(store, claimed, monkeyp
 
 @on_sqlite
 @pytest.mark.parametrize("cause", ["stop", "crash suspect", "no slot"])
-async def test_a_worker_that_may_not_claim_takes_no_successor(store, claimed, intakes, cause):
+async def test_a_worker_that_may_not_claim_takes_no_next_job(store, claimed, intakes, cause):
     """The job after the one during which that happens is left in its queue."""
     app, stop = App(store), StopToken()
 
@@ -278,7 +274,7 @@ async def test_a_worker_that_may_not_claim_takes_no_successor(store, claimed, in
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
-async def test_a_commit_that_checks_the_epoch_takes_no_successor(store, claimed, monkeypatch):
+async def test_a_commit_that_checks_the_epoch_takes_no_next_job(store, claimed, monkeypatch):
     """After a failover, outcomes are saved in a transaction, which claims nothing."""
     monkeypatch.setattr(store._runtime.session(), "settles_atomically", False)
     seen = await backlog(app := App(store))
@@ -293,7 +289,7 @@ async def test_a_slow_commit_holds_no_other_claimed_job(store, claimed, monkeypa
     commit, claim_many, busy, overlaps = commits.commit, intake.claim_many, [], []
 
     async def slow(records, batch):
-        busy.append(next(iter(batch.values())).successors)
+        busy.append(next(iter(batch.values())).next_jobs)
         await asyncio.sleep(0.005)
         try:
             return await commit(records, batch)
