@@ -15,12 +15,12 @@ import threading
 import time
 from unittest import mock
 
-import alkstore_core.worker
 from alkstore_core._blocking import calls
 from alkstore_core._worker.jobs import isolation
 from alkstore_core._worker.reporting import watchdog
 from alkstore_core._workflows import versions
 from alkstore_core._workflows.engine import batch_calls
+from alkstore_core.support.frames import WORKER_PACKAGES
 from alkstore_core.support.policy import backoff
 
 from . import stand_in, threads
@@ -61,7 +61,8 @@ def _install():
     isolation._lines = _PerProcess()
     watchdog._Watchdog._run = lambda _: None  # It would wake the loop at real times.
     versions._process_version = lambda _pid: f"{versions.PROCESS_PREFIX}{PROCESS.get().number}"
-    for found in pkgutil.walk_packages(alkstore_core.worker.__path__, "alkstore_core.worker."):
+    paths = {name: importlib.import_module(name[:-1]).__path__ for name in WORKER_PACKAGES}
+    for found in (each for name in paths for each in pkgutil.walk_packages(paths[name], name)):
         for kind in vars(importlib.import_module(found.name)).values():
             is_own = isinstance(kind, type) and kind.__module__ == found.name
             if is_own and kind.__hash__ is object.__hash__:

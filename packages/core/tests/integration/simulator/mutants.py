@@ -21,7 +21,8 @@ from pathlib import Path
 
 import coverage
 
-TARGETS = "*/alkstore_core/worker/*,*/alkstore_core/_state/*"
+PACKAGES = ("_consumers", "_execution", "_state", "_worker", "_workflows")
+TARGETS = ",".join(f"*/alkstore_core/{name}/*" for name in PACKAGES)
 PAIRS = [(ast.Eq, ast.NotEq), (ast.Is, ast.IsNot), (ast.In, ast.NotIn), (ast.Lt, ast.LtE)]
 PAIRS += [(ast.Gt, ast.GtE), (ast.And, ast.Or), (ast.Add, ast.Sub), (ast.Mult, ast.Div)]
 PAIRS += [("min", "max"), ("any", "all")]
