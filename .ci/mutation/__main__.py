@@ -28,11 +28,14 @@ from suites import ROOT, Suite
 QUICK = "not (alone or repeat or slow)"
 SLOW = "slow and not (alone or repeat)"
 BOTH = "not (alone or repeat)"
-FEATURES = "fleet limits schedules shards stores tasks testing transactions workers workflows"
+FEATURES = (
+    "consumers fleet limits schedules shards store supervisor tasks testing transactions worker "
+    "workflows"
+)
 # The tests of the areas: each suite's folder, markers and paths.
 # Most tests of joining need a driver, and are slow.
 SUITES = [
-    ("core/tests", QUICK, "messaging sql stores sync tasks workers"),
+    ("core/tests", QUICK, "consumers sql store sync tasks worker"),
     ("core/tests/integration", QUICK, FEATURES),
     ("core/tests/integration", SLOW, "*/test_joined* **/test_*drivers.py */test_shard_workers.py"),
     ("mem/tests", QUICK, "test_drain* test_task* test_workflow*"),
