@@ -8,7 +8,7 @@ import pytest
 from consumer_desk import LEASE, sleeps_until, wait_out
 from waiting import until
 
-from alkstore_core import DatabaseError, InvalidArgument, NotSupported, StreamHandle
+from alkstore_core import DatabaseError, InvalidArgument, NotSupported
 from alkstore_core._consumers.controls import Controls
 from alkstore_core._consumers.dispatch import EventCalls
 from alkstore_core._consumers.leases import Lease
@@ -17,7 +17,7 @@ from alkstore_core._store.records import Records
 from alkstore_core.fleet import ConsumerMove, StreamTrim
 from alkstore_core.fleet._actions import consumers as consumer_actions
 from alkstore_core.overview import stream_overview
-from alkstore_core.spi import Session
+from alkstore_core.spi import OPTIONAL_GROUPS, Session
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.worker import App, Fail, Retry
 
@@ -105,11 +105,15 @@ async def test_a_paused_consumer_is_shown_with_its_last_offset(desk, fleet, read
     """
     first, _ = await desk.publish(1, 2)
     desk.gates[1] = asyncio.Event()
-    list_consumers = StreamHandle.consumers
+    list_consumers = SqlSession.list_consumers_many
+    earlier = [None] if reader == "fleet" else []  # `Fleet` first finds the streams with consumers.
 
-    async def pause_after_reading(stream):
-        monkeypatch.setattr(StreamHandle, "consumers", list_consumers)
-        positions = await list_consumers(stream)
+    async def pause_after_reading(session, streams):
+        positions = await list_consumers(session, streams)
+        if earlier:
+            earlier.pop()
+            return positions
+        monkeypatch.setattr(SqlSession, "list_consumers_many", list_consumers)
         desk.gates[1].set()
         await desk.reaches(state="paused")
         return positions
@@ -117,7 +121,7 @@ async def test_a_paused_consumer_is_shown_with_its_last_offset(desk, fleet, read
     async with desk.running():
         await until(lambda: desk.tried)
         await fleet.pause_consumer(*NAMES)
-        monkeypatch.setattr(StreamHandle, "consumers", pause_after_reading)
+        monkeypatch.setattr(SqlSession, "list_consumers_many", pause_after_reading)
         if reader == "fleet":
             found = await desk.details()
         else:
@@ -625,7 +629,7 @@ async def test_a_trim_by_age_keeps_unread_events_unless_told(desk, fleet, clock)
 @in_memory
 async def test_an_engine_without_the_methods_says_so(desk, fleet, monkeypatch):
     """Moves, removals and trims by age raise `NotSupported`, and the lag is estimated."""
-    for name in ("count_events", "first_offset_since", "last_issued_offset", "delete_consumer"):
+    for name in (*OPTIONAL_GROUPS["stream control"], *OPTIONAL_GROUPS["many streams"]):
         monkeypatch.setattr(SqlSession, name, getattr(Session, name))
     first, *_ = await desk.publish(1, 2, 3)
     await desk.stream.save_offset("ledger", first)

@@ -368,7 +368,7 @@ class _Events(Events):
         while True:
             found = await self._fleet.consumers(STREAM)
             for each in found:
-                self._note(each.name, "saved", each.offset, self._time_of("list_consumers"))
+                self._note(each.name, "saved", each.offset, self._time_of("list_consumers_many"))
             if not (left := [c for c in found if c.lag or c.failure or c.state != "running"]):
                 return
             since = seen.setdefault(tuple(each.offset for each in found), history.now())
