@@ -80,8 +80,12 @@ class JobConnections:
 
     def own_threads(self) -> list[threading.Thread]:
         """Return the thread of `sync_to_async`, if the job has started it."""
-        executor = SyncToAsync.context_to_thread_executor.get(self._context)
-        return list(getattr(executor, "_threads", ()))
+        executor: Any = SyncToAsync.context_to_thread_executor.get(self._context)
+        if executor is None:
+            return []
+        # A new thread can run its first query before `submit` lists it, which it does in this lock.
+        with executor._shutdown_lock:  # noqa: SLF001 - checked when the worker starts.
+            return list(executor._threads)  # noqa: SLF001
 
     def _submit(self, call: Callable[[], None]) -> bool:
         threads = self.own_threads()

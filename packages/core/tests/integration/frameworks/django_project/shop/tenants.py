@@ -4,6 +4,8 @@ import asyncio
 import contextlib
 import logging
 import threading
+import time
+from unittest import mock
 
 import django
 from asgiref.sync import sync_to_async
@@ -181,6 +183,12 @@ async def async_query() -> str:
 case("acme", directly)(case(REFUSED, in_thread)(tenant))
 
 
+def start_slowly(thread, start=threading.Thread.start):
+    """Let a new thread run its first call before its executor has listed it."""
+    start(thread)
+    time.sleep(0.3)
+
+
 async def main():
     """Enqueue each case as an async view would, and run it."""
     await header.enqueue()
@@ -189,6 +197,9 @@ async def main():
     refs = await app.enqueue_many(task.bind() for task in expected)
     worker = asyncio.create_task(app.run(stop=(stop := StopToken()), signals=False))
     seen = await asyncio.gather(*(ref.result(timeout=90) for ref in refs), return_exceptions=True)
+    (task,) = (task for task in expected if task.name.startswith("session_state"))
+    with mock.patch.object(threading.Thread, "start", start_slowly):
+        assert await (await task.enqueue()).result(timeout=90) == "abc"
     stop.stop()
     await worker
     await sync_to_async(connections.close_all)()
