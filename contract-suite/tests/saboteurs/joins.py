@@ -91,12 +91,10 @@ def _too_early(real, self, driver):
 
 
 SABOTEURS = {
-    "joins.connection_rollback": joins(
-        op("_store.store:SqlTxHandle.connection", _ignores_rollback)
-    ),
+    "joins.connection_rollback": joins(op("store:SqlTxHandle.connection", _ignores_rollback)),
     "joins.closed": joins(op("joining.calls:JoinedCall.check_open", lambda real, self: None)),
     "joins.commit": joins(
-        op("_store.store:SqlStore.join", _joined_once),
+        op("store:SqlStore.join", _joined_once),
         also={
             "joins.one_each": "it joins the caller's next transaction",
             "joins.savepoint": "it joins the caller's next transaction",
@@ -104,14 +102,14 @@ SABOTEURS = {
         },
     ),
     "joins.connection": joins(
-        op("_store.store:SqlTxHandle.connection", lambda real, self: _Hasty(real(self)))
+        op("store:SqlTxHandle.connection", lambda real, self: _Hasty(real(self)))
     ),
     "joins.methods": joins(op("join:JoinedSyncTx.publish_many_tx", _first_only)),
-    "joins.not_ours": joins(op("_store.store:SqlStore.join", _with_commit)),
+    "joins.not_ours": joins(op("store:SqlStore.join", _with_commit)),
     "joins.one_each": joins(
         op("joining.owners:SqlAlchemyOwner.check", lambda real, self, target: None)
     ),
-    "joins.others": joins(op("_store.store:SqlStore.join", _takes_anything)),
+    "joins.others": joins(op("store:SqlStore.join", _takes_anything)),
     "joins.refused": joins(core("_store.tx_methods:TxOps.publish_tx", _refusal_rolls_back)),
     "joins.rollback": joins(
         harness("caller", _rollback_commits),

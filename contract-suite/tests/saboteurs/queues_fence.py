@@ -42,7 +42,7 @@ def after(call, condition, then):
         job = await session.get_job(self.job.queue, self.job.id)
         return await then(session, job) if condition(self.job, job) else done
 
-    return core(f"jobs:JobHandle.{call}", called)
+    return core(f"_store.jobs:JobHandle.{call}", called)
 
 
 def late(call, also):

@@ -184,5 +184,5 @@ def test_numbers_are_not_stored_as_bytes(value):
 def test_invalid_base85_is_refused_at_any_place(wrong, place):
     """A number of more than 32 bits or a foreign character is never decoded as other bytes."""
     text = "0" * place + wrong + "0" * (2560 - place)
-    with pytest.raises(CodecError, match="ValueError"):
+    with pytest.raises(CodecError, match="cannot decode the payload as bytes"):
         structure(json.dumps(text).encode(), bytes)

@@ -159,7 +159,7 @@ class QueueProtocol(HttpToolsProtocol):
         super().connection_made(transport)
         self._expect()
 
-    def data_received(self, data: bytes) -> None:
+    def data_received(self, data: bytes | memoryview) -> None:
         """Start the request timeout if needed, and enforce the limits on header sizes."""
         self._expect()
         if self._head is not None:
