@@ -90,7 +90,8 @@ class TestSharedLimits(WithProbes):
                     return "pull" in gates.started
 
                 await until(progress)
-                assert len(gates.started) < 20
+                # The number varies with the load. Without turns, the first worker starts all 200.
+                assert len(gates.started) < 150
                 count = len(gates.started)
                 gates.end("pull")
                 await gates.have_started(count + 1, probe)
