@@ -9,14 +9,14 @@ from operator import attrgetter
 from pkgutil import resolve_name
 from types import SimpleNamespace
 from typing import Generic, TypeVar
-from unittest.mock import MagicMock, Mock
+from unittest.mock import MagicMock, Mock, patch
 
 import anyio
 import attrs
 import django
 import pydantic
 import pytest
-from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from asgiref.sync import SyncToAsync, ThreadSensitiveContext, sync_to_async
 from django.db.backends.base.creation import BaseDatabaseCreation
 
 from alkstore_core._codec import fields
@@ -177,10 +177,14 @@ def test_a_generated_hash_is_recognized_in_a_class_that_reuses_it():
 
 
 async def test_the_thread_of_sync_to_async_is_found():
-    """The tenant check finds a job's own thread through asgiref's executor."""
+    """The tenant check finds a job's own thread through asgiref's executor. It needs no lock for a
+    thread that is listed, because an interrupted query could leave that locked.
+    """
     async with ThreadSensitiveContext() as context:
         thread = await sync_to_async(threading.current_thread)()
-        assert [thread] == JobConnections.own_threads(SimpleNamespace(_context=context))
+        executor = SyncToAsync.context_to_thread_executor[context]
+        with patch.object(executor, "_shutdown_lock", None):
+            assert [thread] == JobConnections.own_threads(SimpleNamespace(_context=context))
 
 
 def test_the_creation_of_a_test_database_is_seen_on_the_stack():

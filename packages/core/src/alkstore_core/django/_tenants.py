@@ -83,9 +83,13 @@ class JobConnections:
         executor: Any = SyncToAsync.context_to_thread_executor.get(self._context)
         if executor is None:
             return []
-        # A new thread can run its first query before `submit` lists it, which it does in this lock.
-        with executor._shutdown_lock:  # noqa: SLF001 - checked when the worker starts.
-            return list(executor._threads)  # noqa: SLF001
+        threads = executor._threads  # noqa: SLF001 - checked when the worker starts.
+        if not threads:
+            # A new thread can run its first query before `submit` lists it, which it does in this
+            # lock. Do not take it for every query, because an interrupt could leave it locked.
+            with executor._shutdown_lock:  # noqa: SLF001
+                pass
+        return list(threads)
 
     def _submit(self, call: Callable[[], None]) -> bool:
         threads = self.own_threads()
