@@ -1,9 +1,12 @@
 """What importing the package loads."""
 
+import pickle
 import subprocess
 import sys
 
 import pytest
+
+from alkstore_core import ChildCounts, TaskStatus
 
 
 def test_the_store_alone_does_not_load_the_worker():
@@ -56,3 +59,14 @@ def test_stored_class_names_can_be_imported(name):
         "print(f'{kind.__module__}.{kind.__qualname__}')"
     )
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == f"{name}\n"
+
+
+def test_a_cached_status_gets_the_defaults_of_newer_fields():
+    """A `TaskStatus` that release 1.0 has pickled is complete, and so is a current one."""
+    cached = (
+        b"ccopy_reg\n_reconstructor\n(calkstore_core.worker._tasks.status\nTaskStatus\n"
+        b"c__builtin__\nobject\nNtR(lVrunning\naI2\naF0.5\naNa(taNab."
+    )
+    assert pickle.loads(cached) == TaskStatus(state="running", attempts=2, progress=0.5)
+    current = TaskStatus(state="pending", children=ChildCounts(total=1, pending=1))
+    assert pickle.loads(pickle.dumps(current)) == current
