@@ -58,7 +58,7 @@ async def list_claims(case: Case) -> None:
     expect_equal(await on.session.list_claims(on.other), [], "another queue")
 
 
-@_prop("spi.preview_jobs")
+@_prop("spi.preview_jobs", since="2.0")
 async def preview_jobs(case: Case) -> None:
     """`preview_job` and `preview_jobs` return small jobs exactly as the other reads do."""
     on = await direct(case)

@@ -176,7 +176,7 @@ async def transaction(case: Case, method: str) -> None:
                 await end(waiting)
 
 
-@_prop("spi.stream_control.many")
+@_prop("spi.stream_control.many", since="2.0")
 async def many(case: Case, mode: str) -> None:
     """The methods that read many streams answer as those for one stream do."""
     on = await direct(case, mode)
