@@ -124,6 +124,7 @@ def insert_changelogs(app: Sphinx, page: str, source: list[str]) -> None:
 
     def text_of(link: re.Match[str]) -> str:
         text = Path(app.srcdir, page).parent.joinpath(link[1]).read_text(encoding="utf-8")
+        text = re.sub(r"\]\((\.\./)+docs/", "](../", text)  # Make its links relative to the page.
         return re.sub(r"^#", "##", text, flags=re.MULTILINE)
 
     if page == "reference/changelogs":
