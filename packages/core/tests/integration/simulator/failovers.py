@@ -13,7 +13,7 @@ import random
 import sqlite3
 
 from alkstore_core import DatabaseError
-from alkstore_core.support.stored_names import CHILD_PREFIX, ONCE_PREFIX, STEP_PREFIX
+from alkstore_core.support.stored_names import CHILD_PREFIX, ERROR_PART, ONCE_PREFIX, STEP_PREFIX
 from alkstore_core.worker import current_job
 
 from .engine import SEES_LOST_COMMITS
@@ -100,9 +100,9 @@ class _Standby:
 
     async def _checkpoints(self):
         rows = await self._world.stored_rows("records")
-        return {
-            (r["owner"], r["key"], r["value"]) for r in rows if r["key"].startswith(_CHECKPOINTS)
-        }
+        # A run also relies on the error that it has saved for a failed step.
+        relied_on = (r for r in rows if r["key"].startswith(_CHECKPOINTS) or ERROR_PART in r["key"])
+        return {(r["owner"], r["key"], r["value"]) for r in relied_on}
 
     async def promote(self):
         """Restore the copy, and rewind each claim whose worker has built on a lost commit."""
