@@ -11,7 +11,6 @@ import httpx
 from alkstore_core import App, ManualClock, Store, open_store
 from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview
-from alkstore_core.prometheus import metrics_text
 from alkstore_core.web import status_app
 from benchmarks.harness import Bench, Sample, workload
 from benchmarks.proxy import proxy
@@ -63,6 +62,8 @@ async def statements(bench: Bench) -> AsyncIterator[Sample]:
 @workload("many-streams", engines=["postgres"], repeat=False)
 async def many_streams(bench: Bench) -> AsyncIterator[Sample]:
     """Compare the statements for 3,000 streams and for 300. Each has a consumer that lags."""
+    from alkstore_core.prometheus import metrics_text  # noqa: PLC0415 - Only this one needs it.
+
     few, counts = bench.count(300), []
     with bench.database() as url, proxy(url) as (counted, counter):
         async with open_store(counted) as store:

@@ -27,7 +27,7 @@ def test_every_workload_is_measured(tmp_path, monkeypatch):
     names = {line.split()[0] for line in _bench("--list").splitlines()}
     names -= {"contract", "default-worker"}
     if importlib.util.find_spec("alkstore_mem") is None:
-        names.remove("eager")
+        names -= {"drain", "eager"}
     output = tmp_path / "bench.json"
 
     printed = _bench(
