@@ -60,6 +60,10 @@ UNDETECTABLE = (
     r"(list_deaths|locate_\w+)\.result\.payload: 1 MiB",
     # The memory engine has one writer, so no job is ever busy.
     r"reserve_jobs\.ids: .*",
+    # The memory engine copies a plain finished job from its row. It also assigns the ids.
+    r"settle\.settlements\.finished\.(job\.\w+|job_id): .*",
+    # It does not set `resumes_on_ack`, so it may leave any wait as it is.
+    r"settle\.settlements\.resumes\.\w+: .*",
     # `claim_ahead` may stop early, and takes only first attempts.
     r"claim_ahead\.(shares.*|result\.(empty|jobs|jobs\.attempts)): .*",
     # `claimed_refs` may leave out the jobs of the queues.

@@ -137,12 +137,13 @@ async def ahead_with_slots(case: Case) -> None:
         b = a if shape == "queue" else f"b-{shape}-{slots}"
         excluded = [] if a == b else [b]
         ids = await on.insert(1, a, max_attempts=2) + await on.insert(1, a)
-        ids += await on.insert(1, a, expires=9) + await on.insert(1, a)
+        ids += await on.insert(1, a, expires=WIDE) + await on.insert(1, a)
         ids += await on.insert(2, b, max_attempts=3 if excluded else 1)
         shares = [_share(9, a), _share(9, b)] if shape == "shares" else [_share(9, a, b)]
         claimed = await on.session.claim_ahead(shares, on.worker, excluded, slots=slots)
         count = min(len(claimed.jobs), {1: 2, 3: 5, WIDE: 6}[slots])
         expect_equal(_ids(claimed), ids[:count], f"the jobs of {shares} with slots={slots}")
+        expect_rows(await on.stored(*claimed.jobs), claimed.jobs, "the stored jobs")
         rest = await on.session.claim_many(shares, on.worker)
         expect_equal(_ids(rest), ids[count:], "jobs left to claim")
         expect_equal({job.queue for job in rest.jobs} & {*claimed.empty}, set(), "empty queues")
