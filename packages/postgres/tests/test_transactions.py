@@ -5,6 +5,7 @@ import asyncio
 import pytest
 from sqlalchemy import text
 from sqlalchemy.exc import SQLAlchemyError
+from waiting import until
 
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
@@ -16,6 +17,10 @@ WHERE datname = current_database() AND state LIKE 'idle in transaction%'
 KILL_OPEN = """
 SELECT pg_terminate_backend(pid) FROM pg_stat_activity
 WHERE datname = current_database() AND state LIKE 'idle in transaction%'
+"""
+KILL_WAITING = """
+SELECT pg_terminate_backend(pid) FROM pg_locks
+WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))
 """
 
 
@@ -129,6 +134,23 @@ async def test_a_terminated_session_fails_only_its_own_transaction(store, sql):
     async with store.transaction() as another:
         await another.enqueue_tx("q", 3)
     assert 1 == (await store.queue("q").stats()).ready
+
+
+async def test_every_call_on_a_lost_transaction_raises_a_database_error(store, sql):
+    """A session is terminated while an enqueue waits for a lock, so the store aborts the
+    connection. The next call, such as a clean-up, raises a DatabaseError too.
+    """
+    tx = await store.begin_tx()
+    async with sql.transaction():
+        await sql.execute("LOCK TABLE alkstore.__alkstore_jobs")
+        enqueue = asyncio.create_task(tx.enqueue_tx("q", 1))
+        await until(lambda: sql.fetch(KILL_WAITING))
+    with pytest.raises(DatabaseError, match="Nothing was written"):
+        await enqueue
+    with pytest.raises(DatabaseError, match="no longer active"):
+        await tx.enqueue_tx("q", 2)
+    await tx.rollback()
+    assert 0 == (await store.queue("q").stats()).ready
 
 
 async def test_commit_on_a_lost_connection_reports_an_unknown_outcome(store, sql):
