@@ -32,6 +32,13 @@ def simulate(*arguments, module="simulator", status=0, **environment):
     return done.stdout
 
 
+def catch_planted_bugs(name):
+    """Plant each bug of a module of the simulator, and check that a seed catches it."""
+    module = f"simulator.{name}"
+    bugs = importlib.import_module(module).BUGS
+    assert simulate(module=module).count("catches the bug") == len(bugs)
+
+
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
     ("engine", "seed", "count", "flags"),
@@ -123,7 +130,7 @@ def test_planted_bugs_are_caught():
     reorder a group, give a repeated request another job, replace a dead job, or misreport what a
     deploy leaves behind. For each, a seed fails with the bug and not without it.
     """
-    assert simulate(module="simulator.conversations.planted").count("catches the bug") == 30
+    catch_planted_bugs("conversations.planted")
 
 
 @pytest.mark.repeat
@@ -134,7 +141,7 @@ def test_planted_attempt_bugs_are_caught():
     or step with one attempt twice, or retry an event after its `save_offset_tx` has committed. For
     each, a seed fails with the bug and not without it.
     """
-    assert simulate(module="simulator.planted_attempts").count("catches the bug") == 26
+    catch_planted_bugs("planted_attempts")
 
 
 def test_resumed_branch_does_not_store_an_older_value_of_its_sibling(tmp_path):
@@ -208,7 +215,7 @@ def test_planted_failover_bugs_are_caught():
     give a job the wrong outcome after a loss, or advance a group by lost commits. For each, a seed
     fails with the bug and not without it.
     """
-    assert simulate(module="simulator.planted_failovers").count("catches the bug") == 10
+    catch_planted_bugs("planted_failovers")
 
 
 def test_blocked_consumer_can_be_skipped_after_a_failover_lost_its_offset():

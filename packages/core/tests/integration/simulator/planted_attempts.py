@@ -41,9 +41,9 @@ BUGS = [
     # A death wins over a cancel: after a lost claim, or when its worker saves it.
     ("cancel wins", _LAST, 0, report_deaths, "ref_of(job) in cancelled", "False"),
     ("cancel wins", _LAST, 9, drop_reports_of_cancelled, "run.ref in cancelled", "False"),
-    ("cancel wins", _TALK, 5, find_late_cancels, "if ref_of(job)", "if False"),
+    ("cancel wins", _TALK, 7, find_late_cancels, "if ref_of(job)", "if False"),
     # That job loses its clean-ups, or a reader sees it fail first.
-    ("clean-up", _TALK, 5, complete_cancel, "await announce_deleted(session, (job,))", "pass"),
+    ("clean-up", _TALK, 7, complete_cancel, "await announce_deleted(session, (job,))", "pass"),
     ("cancelled status", _LAST, 0, read_status, 'live_state = "cancelled"', "pass"),
     ("cancelled result", _LAST, 0, iter_outcomes, "if ref in cancelled", "if False"),
     ("cancelled child", _LAST, 0, _collect, "records, jobs.values()", "records, ()"),
@@ -76,9 +76,9 @@ BUGS = [
         "or is_running(run.task) or run.calls.are_running()",
         "",
     ),
-    ("overlapping events", f"{_SAVES} --always blocked_loops", 15, Lease.is_late, "now >", "0 >"),
+    ("overlapping events", f"{_SAVES} --always blocked_loops", 21, Lease.is_late, "now >", "0 >"),
     # A batch enqueues a page again, or ends before its children.
-    ("outcome of children", _BATCH, 0, batch._collect, "if counts.pending", "if False"),
+    ("outcome of children", _BATCH, 39, batch._collect, "if counts.pending", "if False"),
     # A committed offset is not final: ever, or in an outage. Or one that was rolled back is.
     ("final save", _SAVES, 6, note_save, "if in_tx", "if False"),
     (

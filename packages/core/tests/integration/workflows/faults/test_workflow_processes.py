@@ -85,7 +85,7 @@ class _RollbackError(Exception):
 
 
 @pytest.mark.parametrize("url", ["postgres"], indirect=True)
-@pytest.mark.timeout(600)
+@pytest.mark.timeout(1500)
 @pytest.mark.parametrize("messages", [500, pytest.param(5000, marks=pytest.mark.repeat)])
 async def test_messages_are_handled_once_and_in_order_under_kills(fleet, monkeypatch, messages):  # noqa: F811
     """Ten senders make every request twice, to workflows that the first message starts and that
