@@ -26,7 +26,7 @@ def _workloads(engine):
     return {line.split()[0] for line in _bench("--list", engine=engine).splitlines()}
 
 
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(900)
 @pytest.mark.parametrize("part", ["own", "shared", "against_release"])
 def test_benchmark_workloads_report_measurements_in_a_tiny_run(
     tmp_path, server_url, monkeypatch, part

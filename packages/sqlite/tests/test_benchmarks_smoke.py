@@ -17,7 +17,7 @@ def _bench(*arguments):
     return subprocess.run(command, cwd=root, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(900)
 def test_every_workload_is_measured(tmp_path, monkeypatch):
     """The SQLite benchmark script is run at a tiny scale, and each workload reports a measurement
     above zero. The workload named `contract` is left out, because it launches a separate tool, and

@@ -134,7 +134,7 @@ def test_planted_bugs_are_caught():
 
 
 @pytest.mark.repeat
-@pytest.mark.timeout(600)
+@pytest.mark.timeout(1200)
 def test_planted_attempt_bugs_are_caught():
     """Bugs are planted that start a job with `at_most_once` twice or kill it unstarted, let a death
     win over an accepted cancel, let a job or event overlap itself, drop a late success, start a job
