@@ -107,7 +107,9 @@ SABOTEURS = {
             lambda value: value[: 2**20],
         )
     ),
-    "payloads.depth": Saboteur(constant("_codec.structuring:MAX_DEPTH", 499)),
+    "payloads.depth": Saboteur(
+        core("_codec.jsontree:encoder_for", lambda real, value, depth=499: real(value, depth))
+    ),
     "payloads.refused": Saboteur(encoded(lambda value: value == (), list)),
     "payloads.refused_tx": Saboteur(core("_store.tx_methods:TxOps.publish_many_tx", _spoiled)),
     "payloads.discretion": Saboteur(core("payload:encode_payload", _quoting)),
