@@ -93,6 +93,8 @@ async def test_a_worker_is_named_although_every_retry_succeeds_elsewhere(
                 pause = pauses.setdefault(worker, worker.set_paused)
                 worker.set_paused = lambda _: None
                 pause(() if store is at.store else ("t",))
+                # A claim that began before the pause could still take the new jobs.
+                await pause.__self__._isolation.not_claiming.wait()
         await start_jobs()
         await at.settle("t")
 
