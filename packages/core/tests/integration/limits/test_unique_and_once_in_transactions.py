@@ -407,6 +407,30 @@ async def test_one_enqueue_is_one_statement(steps, begin, sent, level, until):
     assert ([ref.duplicate for ref in refs], len(sent)) == ([False, True, False], 4)
 
 
+async def test_jobs_that_hold_their_keys_are_confirmed_together(steps, monkeypatch):
+    """A worker checks the keys of eight claimed jobs with two statements."""
+    await steps.enqueue_many(range(8))
+    handles = [await steps.claim() for _ in range(8)]
+    driver, reads = type(steps.records.reader()._reads), []
+    run = driver.run
+    monkeypatch.setattr(driver, "run", lambda *a: reads.append(a[2]) or run(*a))
+    assert await steps.confirm(*handles) == ({}, {}, {})
+    assert [each.__name__ for each in reads] == ["peek_records", "get_records"]
+
+
+async def test_a_job_waits_for_a_cancelled_one_whose_record_is_locked(steps, begin):
+    """A lock on the record that names the cancelled job does not hide that job."""
+    old = await steps.enqueue()
+    await steps.claim()
+    assert await old.cancel()
+    new = await steps.enqueue()
+    handle = await steps.claim()
+    await (await begin()).execute(
+        "SELECT FROM alkstore.__alkstore_records WHERE key ^@ 'displaced/' FOR UPDATE"
+    )
+    assert (await steps.confirm(handle)).cancelled == {new.id: old.id}
+
+
 @pytest.mark.parametrize("commits", [True, False])
 @pytest.mark.parametrize("state", ["absent", "stale", "dead"])
 async def test_enqueue_waits_for_the_transaction_that_took_its_key(steps, begin, state, commits):
