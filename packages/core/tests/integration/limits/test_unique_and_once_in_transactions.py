@@ -13,7 +13,7 @@ from task_rig import running
 from waiting import BLOCKED
 
 from alkstore_core import DatabaseError
-from alkstore_core._state import exclusion
+from alkstore_core._state import exclusion, unique
 from alkstore_core._state.exclusion import parked, promote_waiters
 from alkstore_core._state.keys import digest
 from alkstore_core._state.unique import busy_keys, confirm_keys, free_keys
@@ -429,6 +429,22 @@ async def test_a_job_waits_for_a_cancelled_one_whose_record_is_locked(steps, beg
         "SELECT FROM alkstore.__alkstore_records WHERE key ^@ 'displaced/' FOR UPDATE"
     )
     assert (await steps.confirm(handle)).cancelled == {new.id: old.id}
+
+
+async def test_a_redriven_job_waits_for_one_that_is_cancelled_during_its_check(steps, monkeypatch):
+    """The running job loses the key to a call that is cancelled too, so the key is free again."""
+    redriven = await steps.bury()
+    running_job = await steps.enqueue()
+    await steps.claim()
+    handle, take_back = await steps.redrive(), unique._take_back
+
+    async def after_two_cancels(*arguments):
+        assert await running_job.cancel()
+        assert await (await steps.enqueue()).cancel()
+        return await take_back(*arguments)
+
+    monkeypatch.setattr(unique, "_take_back", after_two_cancels)
+    assert (await steps.confirm(handle)).cancelled == {redriven.id: running_job.id}
 
 
 @pytest.mark.parametrize("commits", [True, False])
