@@ -414,6 +414,7 @@ async def test_jobs_that_hold_their_keys_are_confirmed_together(steps, monkeypat
     driver, reads = type(steps.records.reader()._reads), []
     run = driver.run
     monkeypatch.setattr(driver, "run", lambda *a: reads.append(a[2]) or run(*a))
+    monkeypatch.setattr(unique, "_take_back", lambda *_: pytest.fail("a key was taken again"))
     assert await steps.confirm(*handles) == ({}, {}, {})
     assert [each.__name__ for each in reads] == ["peek_records", "get_records"]
 
@@ -429,6 +430,15 @@ async def test_a_job_waits_for_a_cancelled_one_whose_record_is_locked(steps, beg
         "SELECT FROM alkstore.__alkstore_records WHERE key ^@ 'displaced/' FOR UPDATE"
     )
     assert (await steps.confirm(handle)).cancelled == {new.id: old.id}
+
+
+async def test_a_cancelled_job_does_not_wait_for_itself(steps):
+    """It has lost its key, and gets it back because the new job was cancelled too."""
+    old = await steps.enqueue()
+    handle = await steps.claim()
+    assert await old.cancel()
+    assert await (await steps.enqueue()).cancel()
+    assert await steps.confirm(handle) == ({}, {}, {})
 
 
 async def test_a_redriven_job_waits_for_one_that_is_cancelled_during_its_check(steps, monkeypatch):
