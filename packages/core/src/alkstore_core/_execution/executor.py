@@ -324,7 +324,9 @@ class TaskExecutor(Executor):
         """Check for a cancellation and read earlier attempts. Return whether to call the task."""
         # Confirm the request in the database, because a redrive may have deleted it since the
         # worker read its list.
-        if context.ref in self._host.cancelled and await self._read(CANCEL_PREFIX + context.ref):
+        if context.run.must_cancel or (
+            context.ref in self._host.cancelled and await self._read(CANCEL_PREFIX + context.ref)
+        ):
             await self._cancel_unstarted(context)
             return False
         if context.job.attempts <= 1:
@@ -410,7 +412,7 @@ class TaskExecutor(Executor):
         context = run.context = TaskAttempt(self._host, task, run)
         if task.keep_logs:
             self._start_log(run)
-        has_records = job.attempts > 1 or context.ref in self._host.cancelled
+        has_records = job.attempts > 1 or run.must_cancel or context.ref in self._host.cancelled
         if has_records and not await self._must_run(context):
             return None
         try:

@@ -73,7 +73,7 @@ def unique(task: str, key_digest: str) -> str:
 
 
 def displaced(unique_key: str) -> str:
-    """Return the key of the record that names the cancelled job which has lost a unique key."""
+    """Return the key of the record that lists the cancelled jobs which have lost a unique key."""
     return DISPLACED_PREFIX + unique_key.removeprefix(UNIQUE_PREFIX)
 
 

@@ -344,6 +344,7 @@ class Run:
             "is_saved_late",
             "kept_until",
             "later_claim",
+            "must_cancel",
             "running_steps",
             "error",
             "excused",
@@ -428,6 +429,8 @@ class Run:
         self.size: int = len(job.payload)
         self.in_series: bool = False
         """Whether it was prefetched, and the next job of its group or lock is probably waiting."""
+        self.must_cancel: bool = False
+        """Whether admission has found a request to stop it, of which the worker may not know."""
         self.has_succeeded: bool = False
         self.is_saved_late: bool = False
         """Whether its success was saved although its claim had expired."""

@@ -9,6 +9,7 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import current_job
+from alkstore_core._execution import worker
 from alkstore_core._state.flows.cancelling import request_stop
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._reasons import explain
@@ -80,6 +81,35 @@ class TestEnqueueAfterCancel(OnEveryEngine):
         assert (ran, (await old.status()).state) == (["pdf"], "cancelled")
         assert not (await store.queue("export").stats()).dead
 
+    async def test_a_job_without_its_key_never_starts(self, app, store, monkeypatch):
+        """The worker has yet to learn of the request to stop it."""
+        ran = []
+
+        @app.task(name="export", keep_result=60)
+        def export(kind: str) -> None:
+            ran.append(kind)
+
+        async def none_yet(_):
+            return frozenset()
+
+        monkeypatch.setattr(worker, "cancelled_refs", none_yet)
+        old = await export.using(unique_key=7).enqueue("csv")
+        await ask_to_stop(store, old)
+        new = await export.using(unique_key=7).enqueue("pdf")
+        async with running(app):
+            await new.result()
+        assert (ran, (await old.status()).state) == (["pdf"], "cancelled")
+
+    async def test_the_record_lasts_as_long_as_the_first_job(self, app, store):
+        """It is not pruned with the second, which was only claimed."""
+        export, queue = app.task(name="export")(lambda: None), store.queue("export")
+        refs = [await export.using(unique_key=7).enqueue()]
+        for _ in range(2):
+            await queue.claim_one("other")
+            assert await refs[-1].cancel()
+            refs.append(await export.using(unique_key=7).enqueue())
+        assert [each.owner async for each in Records(store).scan("displaced/")] == [refs[0].id]
+
     async def test_a_third_job_waits_for_the_first_if_the_second_was_only_claimed(self, app, store):
         """The second job loses the key as well, and is gone while the first still runs."""
         export, queue = app.task(name="export")(lambda: None), store.queue("export")
@@ -92,6 +122,19 @@ class TestEnqueueAfterCancel(OnEveryEngine):
         await claims[1].ack()
         assert not await drain(app)
         assert (await third.status()).state == "pending"
+
+    async def test_a_third_job_waits_for_the_second_if_the_first_has_ended(self, app, store):
+        """The second job may have started just as it lost the key."""
+        export, queue = app.task(name="export")(lambda: None), store.queue("export")
+        refs, claims = [await export.using(unique_key=7).enqueue()], []
+        for _ in range(2):
+            claims.append(await queue.claim_one("other"))
+            assert await refs[-1].cancel()
+            refs.append(await export.using(unique_key=7).enqueue())
+        await claims[0].ack()
+        assert not await drain(app)
+        (reason,) = await explain(store, [await stored_job(store, refs[2])])
+        assert (reason.kind, reason.blocker) == ("cancelled_work", refs[1].id)
 
     async def test_replace_never_changes_a_cancelled_job(self, app, store):
         """It enqueues a new job under a second key, and leaves the first key where it is."""

@@ -193,7 +193,7 @@ async def test_a_duplicate_leaves_the_job_unlocked(steps, begin, level, until):
     assert await (await tx.execute("SHOW lock_timeout")).fetchone() == ("7s",)
     async with asyncio.timeout(20):
         handle = await steps.claim()
-        assert await steps.confirm(handle) == ({}, {}, {})
+        assert await steps.confirm(handle) == ({}, {}, {}, [])
         assert await handle.heartbeat(60)
         assert await handle.ack()
 
@@ -240,13 +240,13 @@ async def test_redriven_job_waits_for_the_transaction_that_took_its_key(
     tx = await begin(level)
     new = await steps.enqueue(tx=tx)
     handle = await steps.redrive()
-    waiting, duplicates, _ = await steps.confirm(handle)
+    waiting, duplicates, *_ = await steps.confirm(handle)
     assert (list(waiting), duplicates) == ([dead.id], {})
     assert await steps.busy(waiting)
 
     await (tx.commit() if commits else tx.rollback())
     assert not await steps.busy(waiting)
-    assert await steps.confirm(handle) == ({}, {dead.id: new.id} if commits else {}, {})
+    assert await steps.confirm(handle) == ({}, {dead.id: new.id} if commits else {}, {}, [])
     assert (await steps.enqueue()).id == (new.id if commits else dead.id)
 
 
@@ -287,7 +287,7 @@ async def test_enqueue_does_not_take_the_key_of_a_job_redriven_meanwhile(
 
     async def start_and_lock(*arguments):
         monkeypatch.undo()
-        assert await steps.confirm(await steps.redrive()) == ({}, {}, {})
+        assert await steps.confirm(await steps.redrive()) == ({}, {}, {}, [])
         return await lock(*arguments)
 
     monkeypatch.setattr(JoinedSession, "add_or_lock_records", start_and_lock)
@@ -308,7 +308,7 @@ async def test_enqueue_fails_if_a_seemingly_expired_job_has_started(steps, clock
     """
     await steps.enqueue(expires=5)
     tx = await begin(level)
-    assert await steps.confirm(await steps.claim()) == ({}, {}, {})
+    assert await steps.confirm(await steps.claim()) == ({}, {}, {}, [])
     await clock.advance(6)
     with serialization_failure():
         await steps.enqueue(tx=tx)
@@ -415,7 +415,7 @@ async def test_jobs_that_hold_their_keys_are_confirmed_together(steps, monkeypat
     run = driver.run
     monkeypatch.setattr(driver, "run", lambda *a: reads.append(a[2]) or run(*a))
     monkeypatch.setattr(unique, "_take_back", lambda *_: pytest.fail("a key was taken again"))
-    assert await steps.confirm(*handles) == ({}, {}, {})
+    assert await steps.confirm(*handles) == ({}, {}, {}, [])
     assert [each.__name__ for each in reads] == ["peek_records", "get_records"]
 
 
@@ -429,7 +429,7 @@ async def test_a_job_waits_for_a_cancelled_one_whose_record_is_locked(steps, beg
     await (await begin()).execute(
         "SELECT FROM alkstore.__alkstore_records WHERE key ^@ 'displaced/' FOR UPDATE"
     )
-    assert (await steps.confirm(handle)).cancelled == {new.id: old.id}
+    assert (await steps.confirm(handle)).cancelled == {new.id: [old.id]}
 
 
 async def test_a_cancelled_job_does_not_wait_for_itself(steps):
@@ -438,7 +438,51 @@ async def test_a_cancelled_job_does_not_wait_for_itself(steps):
     handle = await steps.claim()
     assert await old.cancel()
     assert await (await steps.enqueue()).cancel()
-    assert await steps.confirm(handle) == ({}, {}, {})
+    assert await steps.confirm(handle) == ({}, {}, {}, [])
+
+
+@pytest.mark.parametrize("level", LEVELS)
+async def test_a_job_waits_for_one_that_started_before_its_cancel_committed(steps, begin, level):
+    """The cancelling transaction has seen the second job waiting for the first."""
+    first = await steps.enqueue()
+    first_claim = await steps.claim()
+    assert await first.cancel()
+    second = await steps.enqueue()
+    await steps.claim()
+    tx = await begin(level)
+    assert await second.cancel(tx=tx)
+    third = await steps.enqueue(tx=tx)
+    await first_claim.ack()
+    await tx.commit()
+    third_claim = await steps.claim()
+    assert (await steps.confirm(third_claim)).cancelled == {third.id: [first.id, second.id]}
+
+    assert await third.cancel()
+    fourth = await steps.enqueue()
+    check = await steps.confirm(await steps.claim())
+    assert check.cancelled == {fourth.id: [second.id, third.id]}
+
+
+@pytest.mark.parametrize("then", ["ends", "dies", "is followed"])
+async def test_a_redriven_job_is_no_duplicate_of_one_that_has_just_ended(steps, monkeypatch, then):
+    """The holder is being cancelled, and ends during the check."""
+    redriven = await steps.bury()
+    old = await steps.enqueue()
+    old_claim = await steps.claim()
+    assert await old.cancel()
+    handle, take_back = await steps.redrive(), unique._take_back
+
+    async def before_the_end(*arguments):
+        holder = await take_back(*arguments)
+        await (old_claim.fail("failed") if then == "dies" else old_claim.ack())
+        if then == "is followed":
+            await steps.enqueue()
+        return holder
+
+    monkeypatch.setattr(unique, "_take_back", before_the_end)
+    check = await steps.confirm(handle)
+    assert (list(check.busy), check.duplicates) == ([redriven.id], {})
+    assert not await steps.busy(check.busy)
 
 
 async def test_a_redriven_job_waits_for_one_that_is_cancelled_during_its_check(steps, monkeypatch):
@@ -454,7 +498,7 @@ async def test_a_redriven_job_waits_for_one_that_is_cancelled_during_its_check(s
         return await take_back(*arguments)
 
     monkeypatch.setattr(unique, "_take_back", after_two_cancels)
-    assert (await steps.confirm(handle)).cancelled == {redriven.id: running_job.id}
+    assert (await steps.confirm(handle)).cancelled == {redriven.id: [running_job.id]}
 
 
 @pytest.mark.parametrize("commits", [True, False])
@@ -483,7 +527,7 @@ async def test_duplicate_in_a_batch_does_not_lock_the_existing_job(steps, begin,
     await steps.enqueue()
     refs = await steps.enqueue_many([7, 8], tx=await begin(level))
     assert [ref.duplicate for ref in refs] == [True, False]
-    assert await steps.confirm(await steps.claim()) == ({}, {}, {})
+    assert await steps.confirm(await steps.claim()) == ({}, {}, {}, [])
 
 
 async def test_new_keys_do_not_conflict(steps, begin):

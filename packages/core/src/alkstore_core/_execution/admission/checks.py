@@ -344,7 +344,9 @@ class TaskAdmission(Admission):
             for run in runs
             if (holder := check.duplicates.get(run.ref))
         }
-        later = {run: [check.cancelled[run.ref]] for run in runs if run.ref in check.cancelled}
+        for run in runs:
+            run.must_cancel = run.ref in check.stopping
+        later = {run: check.cancelled[run.ref] for run in runs if run.ref in check.cancelled}
         return self._park(runs, check.busy) | dead | await self.clean_ups.delay_for(later)
 
     async def _lock(self, runs: list[Run]) -> Rejected:
