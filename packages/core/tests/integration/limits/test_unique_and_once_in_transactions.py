@@ -452,7 +452,7 @@ async def test_a_job_waits_for_one_that_started_before_its_cancel_committed(step
     tx = await begin(level)
     assert await second.cancel(tx=tx)
     third = await steps.enqueue(tx=tx)
-    await first_claim.ack()
+    await first_claim.fail("failed")
     await tx.commit()
     third_claim = await steps.claim()
     assert (await steps.confirm(third_claim)).cancelled == {third.id: [first.id, second.id]}
@@ -471,6 +471,7 @@ async def test_a_redriven_job_is_no_duplicate_of_one_that_has_just_ended(steps, 
     old_claim = await steps.claim()
     assert await old.cancel()
     handle, take_back = await steps.redrive(), unique._take_back
+    assert (await steps.confirm(handle)).cancelled == {redriven.id: [old.id]}
 
     async def before_the_end(*arguments):
         holder = await take_back(*arguments)
