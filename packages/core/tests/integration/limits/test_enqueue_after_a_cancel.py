@@ -123,8 +123,8 @@ class TestEnqueueAfterCancel(OnEveryEngine):
         assert not await drain(app)
         assert (await third.status()).state == "pending"
 
-    async def test_a_third_job_waits_for_the_second_if_the_first_has_ended(self, app, store):
-        """The second job may have started just as it lost the key."""
+    async def test_a_third_job_waits_for_the_second_if_the_first_has_ended(self, app, store, clock):
+        """The second job may have started just as it lost the key. A prune changes nothing."""
         export, queue = app.task(name="export")(lambda: None), store.queue("export")
         refs, claims = [await export.using(unique_key=7).enqueue()], []
         for _ in range(2):
@@ -132,6 +132,9 @@ class TestEnqueueAfterCancel(OnEveryEngine):
             assert await refs[-1].cancel()
             refs.append(await export.using(unique_key=7).enqueue())
         await claims[0].ack()
+        assert await claims[1].heartbeat(600)
+        await clock.advance(120)
+        await Records(store).prune()
         assert not await drain(app)
         (reason,) = await explain(store, [await stored_job(store, refs[2])])
         assert (reason.kind, reason.blocker) == ("cancelled_work", refs[1].id)
