@@ -272,6 +272,7 @@ def await_ack_in_prefork(rig, allow):
     return worker
 
 
+@pytest.mark.oldest
 @pytest.mark.slow
 @pytest.mark.parametrize("putlocks", [True, pytest.param(False, marks=pytest.mark.repeat)])
 def test_a_warm_shutdown_runs_the_task_that_prefork_was_acknowledging(

@@ -7,6 +7,7 @@ worker's event loop, which also enforces time limits, reads results and answers 
 from __future__ import annotations
 
 import functools
+import sys
 import weakref
 from typing import TYPE_CHECKING, Any
 
@@ -32,6 +33,7 @@ class EarlyAcks:
         self._ignored = ignored
         self._starting: set[Any] = set()
         self._loop, consumer.loop = consumer.loop, self._run
+        self._reset_hub, consumer.hub.reset = consumer.hub.reset, self._before_reset
 
     def reset(self) -> None:
         """Forget the tasks of a lost connection. Celery has freed their slots."""
@@ -62,14 +64,24 @@ class EarlyAcks:
         callback(*args)
 
     def _run(self, *args: Any) -> None:
-        """Run Celery's event loop, and in a warm shutdown go on until these tasks have started.
+        try:
+            self._loop(*args)
+        finally:
+            self._finish_starting()
+
+    def _before_reset(self) -> None:
+        """Celery 5.4 resets the hub as it leaves its loop, and then no longer hears a child."""
+        try:
+            self._finish_starting()
+        finally:
+            self._reset_hub()
+
+    def _finish_starting(self) -> None:
+        """If a warm shutdown is ending Celery's event loop, go on until these tasks have started.
 
         Only that loop writes tasks to the children, and their messages are no longer in the queue.
         """
-        try:
-            self._loop(*args)
-        except WorkerShutdown:
+        if isinstance(sys.exception(), WorkerShutdown):
             loop = self._consumer.hub.create_loop()
             while self._starting and not is_terminating():
                 next(loop)
-            raise
