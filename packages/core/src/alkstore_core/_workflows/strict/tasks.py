@@ -76,6 +76,8 @@ class TaskWorkflow(StrictWorkflow):
         self._has_cancelled = self._is_aborted = False
         self._cancelled: set[Checkpoint] = set()
         """The running steps whose callers were cancelled. A clean-up must not overtake them."""
+        self._arriving: set[Checkpoint] = set()
+        """The checkpoints that are waiting for their turn."""
         self._saved_waits: list[str] = []
         """The waits that earlier runs have reached, and the forks with one in a branch."""
         self._closed_by: Any = None
@@ -135,7 +137,11 @@ class TaskWorkflow(StrictWorkflow):
         if self.context.stray and point.kind in CALLS and point.has("value"):
             return await self._replay(point, work)
         if self.context.stray and not point.has("value"):
-            await self._await_turn(point)
+            self._arriving.add(point)
+            try:
+                await self._await_turn(point)
+            finally:
+                self._arriving.discard(point)
         if point.blocks or not point.stranger or point.has("value"):
             self._open[point] = caller()
             return await self._run_open(point, work)
@@ -155,6 +161,9 @@ class TaskWorkflow(StrictWorkflow):
     async def _run_open(self, point: Checkpoint, work: Callable[[], Awaitable[T]]) -> T:
         calls = Calls()
         try:
+            if self._arriving and point.has("tries") and not point.has("value"):
+                # A retry that is not due ends the run, so let the other steps start first.
+                await self._wait_until(lambda: not self._are_starting(), blocks=point.blocks)
             with calls:
                 return await super().run_checkpoint(point, work)
         except asyncio.CancelledError:
@@ -166,6 +175,10 @@ class TaskWorkflow(StrictWorkflow):
             raise
         finally:
             self._open.pop(point, None)
+
+    def _are_starting(self) -> bool:
+        """Return whether steps are about to get their turn, whatever the open ones do."""
+        return bool(self._arriving) and not (self._cancelled or self.past.is_behind(""))
 
     def _forget(self, point: Checkpoint, task: asyncio.Task[Any]) -> None:
         self._open.pop(point, None)  # It may have been cancelled before it started.
