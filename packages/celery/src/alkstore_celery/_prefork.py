@@ -74,6 +74,7 @@ class EarlyAcks:
         try:
             self._finish_starting()
         finally:
+            self.reset()
             self._reset_hub()
 
     def _finish_starting(self) -> None:
