@@ -218,6 +218,9 @@ class RunState(ABC):
         if self.ending is None or isinstance(self.ending, Parked):
             self.ending = ending
 
+    async def let_others_start(self, *, blocks: bool) -> None:  # noqa: B027 - only a task has any.
+        """Wait for the steps that are about to start, before a retry's delay ends the run."""
+
 
 class OpenSteps:
     """The steps whose writes the job commits only after they have returned.

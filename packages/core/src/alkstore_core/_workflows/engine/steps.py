@@ -208,6 +208,7 @@ async def _begin(point: Checkpoint) -> None:
         is_due = due <= (workflow.context.job.claimed_at or 0) or point.had_turn()
         is_hurried = tries.get("run_now") != _run_now(point)
         if not (is_due or is_hurried) and (left := due - await point.now()) > 0:
+            await workflow.let_others_start(blocks=point.blocks)
             point.park(left)
     await point.begin()
     point.started_at = workflow.host.now()

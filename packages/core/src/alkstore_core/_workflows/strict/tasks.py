@@ -161,9 +161,6 @@ class TaskWorkflow(StrictWorkflow):
     async def _run_open(self, point: Checkpoint, work: Callable[[], Awaitable[T]]) -> T:
         calls = Calls()
         try:
-            if self._arriving and point.has("tries") and not point.has("value"):
-                # A retry that is not due ends the run, so let the other steps start first.
-                await self._wait_until(lambda: not self._are_starting(), blocks=point.blocks)
             with calls:
                 return await super().run_checkpoint(point, work)
         except asyncio.CancelledError:
@@ -176,9 +173,12 @@ class TaskWorkflow(StrictWorkflow):
         finally:
             self._open.pop(point, None)
 
-    def _are_starting(self) -> bool:
-        """Return whether steps are about to get their turn, whatever the open ones do."""
-        return bool(self._arriving) and not (self._cancelled or self.past.is_behind(""))
+    async def let_others_start(self, *, blocks: bool) -> None:
+        def have_started() -> bool:
+            # After a cancel, or during the replay, they may be waiting for this very step.
+            return bool(not self._arriving or self._cancelled or self.past.is_behind(""))
+
+        await self._wait_until(have_started, blocks=blocks)
 
     def _forget(self, point: Checkpoint, task: asyncio.Task[Any]) -> None:
         self._open.pop(point, None)  # It may have been cancelled before it started.
